@@ -172,3 +172,19 @@ export function publishedPorts(containers: Containers = {}): readonly PublishedP
       host === undefined ? [] : Array.from({ length: count }, (_, offset) => ({ port: host + offset, protocol, address: on })),
     );
 }
+
+/** Each container after those that it needs. Throws if one is unknown or they need each other. */
+export function startOrder(containers: Containers): readonly string[] {
+  const order: string[] = [];
+  const visit = (name: string, waiting: readonly string[]): void => {
+    const each = Object.hasOwn(containers, name) ? containers[name] : undefined;
+    if (each === undefined) throw new Error(`container ${waiting.at(-1) ?? ''} depends on ${name}, which does not exist`);
+    if (waiting.includes(name)) throw new Error(`containers depend on each other: ${[...waiting, name].join(' -> ')}`);
+    if (order.includes(name)) return;
+    for (const other of Object.keys(each.dependsOn ?? {})) visit(other, [...waiting, name]);
+    if (typeof each.network === 'object') visit(each.network.container, [...waiting, name]);
+    order.push(name);
+  };
+  for (const name of Object.keys(containers)) visit(name, []);
+  return order;
+}

@@ -1,0 +1,58 @@
+/** `platform.workloads.containers()`: Podman on this node (docs/internals/containers.md). */
+import type { Spawned } from './sandbox/execution.ts';
+import type { ContainerSpec } from './workloads/container-spec.ts';
+
+/** What a node with Podman announces. */
+export const CONTAINERS_SKILL = 'containers';
+
+export interface HealthCheck {
+  readonly command: readonly string[];
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  readonly startPeriodMs: number;
+  readonly retries: number;
+}
+
+/** An image that this node's Podman has. */
+export interface LoadedImage {
+  readonly digest: string;
+  /** The folders in which it expects data to last. */
+  readonly volumes: readonly string[];
+  readonly healthCheck?: { readonly [Key in keyof HealthCheck]?: HealthCheck[Key] | undefined } | undefined;
+}
+
+/** The path of a bundle's only file is empty. The content is base64, or null for a folder. */
+export interface BundledFile {
+  readonly path: string;
+  readonly mode: number;
+  readonly content: string | null;
+}
+
+export interface ContainerGroup {
+  /** By name. The caller has checked that their grants are approved. */
+  readonly containers: Readonly<Record<string, { readonly spec: ContainerSpec; readonly image: LoadedImage }>>;
+  /** By digest. */
+  readonly bundles: Readonly<Record<string, readonly BundledFile[]>>;
+}
+
+export const CONTAINER_STATES = ['waiting', 'starting', 'running', 'healthy', 'unhealthy', 'restarting', 'completed', 'failed'] as const;
+export interface ContainerStatus {
+  readonly name: string;
+  readonly state: (typeof CONTAINER_STATES)[number];
+}
+
+export interface ContainerEngine {
+  /** Installs Debian's packages. */
+  install(): Promise<void>;
+  /** The digests under which images were loaded. */
+  images(): Promise<readonly string[]>;
+  /** Loads the one image of an OCI layout. */
+  load(layout: string, digest: string): Promise<void>;
+  /** Leaves an image that a container uses. */
+  unload(digest: string): Promise<void>;
+  /** The ports of `wanted` on which something other than this service listens. */
+  takenPorts(service: string, wanted: ContainerGroup): readonly string[];
+  /** `container` may be left out if the service has only one. */
+  attach(service: string, container: string | undefined, command: readonly string[]): Spawned;
+  restart(service: string, container: string | undefined): Promise<void>;
+}

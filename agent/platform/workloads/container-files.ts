@@ -1,0 +1,228 @@
+/** The scripts and files from which systemd runs a service's containers. Pure. They may hold secrets, so only root can read their folder. */
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import { SECOND } from '#core/time/time.ts';
+import type { BundledFile, ContainerGroup, HealthCheck } from '../containers.ts';
+import { systemdRun } from '../sandbox/systemd-run.ts';
+import type { ServiceWorkload } from '../workloads.ts';
+import { containerArguments, healthCheckOf, localImage, networkName, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
+import { type ContainerMount, publishedPorts, startOrder } from './container-spec.ts';
+import { CONTAINER_DATA, unitOf } from './systemd-driver.ts';
+
+/** Podman reads longer lines of an environment file wrongly. */
+const LINE_BYTES_MAX = 60_000;
+
+export const containerUnit = (service: string, container: string): string => `robonet-container-${service}.${container}.service`;
+
+/** What a later agent needs to know of a running service. */
+export interface Plan {
+  readonly containers: readonly { readonly name: string; readonly check?: Omit<HealthCheck, 'command'> | undefined }[];
+  readonly ports: readonly string[];
+}
+
+export interface Host {
+  /** The service's folder under /run. */
+  readonly folder: string;
+  readonly hasMemoryController: boolean;
+  readonly systemdVersion?: number;
+}
+
+/** Fills an empty volume with the image's folder, as Docker does. An image's links lead nowhere outside it. */
+const FUNCTIONS = `is_empty() { [ -z "$(ls -A "$1")" ]; }
+fill() {
+  is_empty "$1" || return 0
+  root=$(realpath "$(podman image mount "$2")")
+  source=$(realpath -e "$root$3" 2>/dev/null) || source=
+  case $source in "$root"/*) if [ -d "$source" ]; then cp -a "$source/." "$1/" || { find "$1" -mindepth 1 -delete; return 1; }; fi;; esac
+  podman image unmount "$2" >/dev/null
+}`;
+
+export const portLabels = ({ containers }: ContainerGroup): readonly string[] =>
+  publishedPorts(Object.fromEntries(Object.entries(containers).map(([name, { spec }]) => [name, spec]))).flatMap(({ port, protocol, address = '0.0.0.0' }) =>
+    address === '0.0.0.0' ? [`${String(port)}/${protocol}`] : [],
+  );
+
+/** Paths are relative to the service's folder. */
+export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, host: Host): readonly BundledFile[] {
+  const resolve = resolverOf(service.secrets ?? {});
+  const specs = Object.fromEntries(Object.entries(group.containers).map(([name, { spec }]) => [name, spec]));
+  const ordered = startOrder(specs).map((name) => {
+    const { spec, image } = group.containers[name] as Container;
+    return { name, spec, image, check: healthCheckOf(spec, image, resolve) };
+  });
+  const plan: Plan = {
+    containers: ordered.map(({ name, check }) => ({ name, check: check && { ...check, command: undefined } })),
+    ports: portLabels(group),
+  };
+  return [
+    file('plan.json', JSON.stringify(plan)),
+    file('start', startScript(service.name, ordered, host)),
+    ...Object.entries(group.bundles).flatMap(([digest, files]) => files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) }))),
+    ...ordered.flatMap((container) => containerFiles(service, container, host)),
+  ];
+}
+
+type Container = ContainerGroup['containers'][string];
+type Named = Container & { readonly name: string; readonly check: HealthCheck | undefined };
+
+const file = (path: string, content: string, mode = 0o600): BundledFile => ({ path, mode, content: Buffer.from(content).toString('base64') });
+const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
+const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
+
+/** Starts the containers in order. It writes what it waits for to `waiting`, and why it gave up to `failure`. */
+function startScript(service: string, ordered: readonly Named[], { folder }: Host): string {
+  const network = networkName(service);
+  const steps = ordered.flatMap(({ name, spec }) => [
+    ...Object.entries(spec.dependsOn ?? {}).flatMap(([other, condition]) => {
+      if (condition === 'started') return [];
+      if (condition === 'completed') return [`await_completed ${other}`];
+      const { check } = ordered.find((each) => each.name === other) ?? {};
+      if (check === undefined) throw new Error(`container ${name} waits for ${other} to be healthy, but ${other} has no health check`);
+      return [`await_healthy ${other} ${seconds(check.startPeriodMs + (check.retries + 1) * check.intervalMs)}`];
+    }),
+    `echo 'container ${name} is starting' >waiting`,
+    `sh ./${name}.sh launch 2>>${name}.error || fail "container ${name} cannot start: $(grep -v 'level=warning\\|^Job for\\|^See ' ${name}.error | tail -n 1)"`,
+  ]);
+  return `cd ${quoted([folder])} || exit
+if [ "$1" = down ]; then podman network rm -f ${network} >/dev/null 2>&1; rm -rf ${CONTAINER_DATA}/.files/${service}; exit 0; fi
+fail() { printf %s "$1" >failure; exit 0; }
+now() { cut -d. -f1 /proc/uptime; }
+is_over() { [ -e "$1.exit" ] && [ "$(systemctl show --value -p LoadState "robonet-container-${service}.$1.service")" != loaded ]; }
+await_healthy() {
+  echo "waiting for container $1 to become healthy" >waiting; end=$(($(now) + $2))
+  until sh "./$1.sh" check >/dev/null 2>&1; do
+    if is_over "$1" || [ "$(now)" -gt "$end" ]; then fail "container $1 did not become healthy"; fi
+    sleep 1
+  done
+}
+await_completed() {
+  echo "waiting for container $1 to complete" >waiting
+  until is_over "$1"; do sleep 0.5; done
+  [ "$(cat "$1.exit")" = 'exited 0' ] || fail "container $1 did not complete successfully"
+}
+error=$({ install -d -m 700 ${CONTAINER_DATA} && { podman network exists ${network} || podman network create --opt=isolate=true ${network}; }; } 2>&1) || fail "its network cannot be created: $error"
+podman network inspect --format='{{(index .Subnets 0).Gateway}}' ${network} >gateway
+${steps.join('\n')}
+rm waiting
+`;
+}
+
+function containerFiles(service: ServiceWorkload, { name, spec, image, check }: Named, host: Host): readonly BundledFile[] {
+  const { folder, hasMemoryController } = host;
+  const resolve = resolverOf(service.secrets ?? {});
+  const container = podmanName(service.name, name);
+  const mounts = mountsOf(service, { name, spec, image, check }, folder);
+  // An inherited variable would also be Podman's, and an environment file has no line breaks.
+  const variables = Object.entries(spec.environment ?? {}).map(([variable, value]) => ({ variable, value: resolve(value) }));
+  const isPlain = ({ value }: { value: string }): boolean => !/[\r\n]/.test(value) && Buffer.byteLength(value) < LINE_BYTES_MAX;
+  const stored = variables
+    .filter((each) => !isPlain(each))
+    .map((each) => ({ ...each, id: `robonet-${hash('sha256', `${container} ${each.variable}`).slice(0, 32)}` }));
+  const options = [
+    ...['--detach', ...RUN_OPTIONS, '--sdnotify=conmon', `--name=${container}`, '--log-driver=journald', `--log-opt=tag=${unitOf(service.name)}`],
+    `--env-file=${name}.env`,
+    ...stored.map(({ id, variable }) => `--secret=${id},type=env,target=${variable}`),
+    ...mounts.map((mount) => mount.option),
+    ...containerArguments(spec, image.digest, { service: service.name, name, hosts: service.hosts ?? [], hasMemoryController }, resolve),
+  ];
+  // Podman 4 does not know `host-gateway`.
+  const withGateway = (word: string): string =>
+    /^--add-host=.*:host-gateway$/.test(word) ? `${quoted([word.slice(0, -'host-gateway'.length)])}"$(cat gateway)"` : quoted([word]);
+  const stopMs = spec.stopTimeoutMs ?? service.stopTimeoutMs;
+  const script = ['/bin/sh', join(folder, `${name}.sh`)];
+  const launch = systemdRun(
+    {
+      name: containerUnit(service.name, name),
+      description: `roboNet container ${name} of service ${service.name}`,
+      mode: 'supervised',
+      properties: [
+        ...['Type=notify', 'NotifyAccess=all', 'KillMode=mixed', 'Delegate=yes', 'CPUAccounting=yes', 'TimeoutStartSec=10min', 'OOMPolicy=continue'],
+        ...[`BindsTo=${unitOf(service.name)}`, `After=${unitOf(service.name)}`],
+        ...[`Restart=${spec.restart ?? 'always'}`, `RestartSec=${String(service.restartMs)}ms`],
+        ...(spec.restartsMax === undefined ? ['StartLimitIntervalSec=0'] : ['StartLimitIntervalSec=1y', `StartLimitBurst=${String(spec.restartsMax + 1)}`]),
+        ...[`ExecStop=${script.join(' ')} stop`, `ExecStopPost=${script.join(' ')} exited`, `TimeoutStopSec=${String(stopMs + 20 * SECOND)}ms`],
+        `LogExtraFields=ROBONET_VERSION=${service.version}`,
+      ],
+      command: [...script, 'run'],
+    },
+    host.systemdVersion,
+  );
+  const remove = `podman rm --force --ignore --depend`;
+  const forget = stored.map(({ id }) => `podman secret rm ${id} >/dev/null 2>&1 || true`);
+  const text = `set -e; cd ${quoted([folder])}
+${FUNCTIONS}
+case $1 in
+launch) rm -f ${name}.exit; exec ${quoted(launch)};;
+run)
+  exec >/dev/null 2>${name}.error
+  ${[...mounts.flatMap((mount) => mount.steps), ...forget, ...stored.map(({ id }) => `podman secret create ${id} ${id}`)].join('\n  ')}
+  exec podman run ${options.map(withGateway).join(' ')};;
+stop) exec ${remove} --time=${seconds(stopMs)} ${container} >/dev/null;;
+exited)
+  echo "$EXIT_CODE $EXIT_STATUS" >${name}.exit || true
+  ${[...forget, `exec ${remove} --time=0 ${container} >/dev/null`].join('\n  ')};;
+check) ${check === undefined ? 'true' : `exec timeout -k 1 ${seconds(check.timeoutMs)} podman exec -- ${container} ${quoted(check.command)}`};;
+esac
+`;
+  const lines = variables.filter(isPlain).map(({ variable, value }) => `${variable}=${value}\n`);
+  return [
+    file(`${name}.sh`, text),
+    file(`${name}.env`, lines.join('')),
+    ...stored.map(({ id, value }) => file(id, value)),
+    ...mounts.flatMap((mount) => mount.files ?? []),
+  ];
+}
+
+interface Mounted {
+  readonly option: string;
+  /** Shell commands that prepare the source. */
+  readonly steps: readonly string[];
+  readonly files?: readonly BundledFile[];
+}
+
+/** No source lies inside another, so a container cannot replace one with a link. */
+function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [] }, image }: Named, folder: string): readonly Mounted[] {
+  const resolve = resolverOf(service.secrets ?? {});
+  const unnamed = image.volumes
+    .filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)))
+    .map((target): ContainerMount => ({
+      type: 'volume',
+      source: `_${name}${target.replace(/[^\w.]/g, '-').slice(0, 60)}-${hash('sha256', target).slice(0, 8)}`,
+      target,
+    }));
+  return [...mounts, ...unnamed].map((mount, index): Mounted => {
+    const bind = (source: string, ...options: readonly string[]): string =>
+      `--volume=${source}:${mount.target}:${[mount.type === 'text' || ('readOnly' in mount && mount.readOnly === true) ? 'ro' : 'rw', ...options].join()}`;
+    switch (mount.type) {
+      case 'volume': {
+        const given = service.volumes !== undefined && Object.hasOwn(service.volumes, mount.source) ? service.volumes[mount.source] : undefined;
+        const source = given ?? join(CONTAINER_DATA, service.name, mount.source);
+        const path = quoted([source]);
+        const steps = [
+          ...(given === undefined ? [`mkdir -p ${path}`] : []),
+          ...(mount.files === undefined ? [] : [`if is_empty ${path}; then cp -a ${bundlePath(mount.files)}/. ${path}; fi`]),
+          ...(mount.noCopy === true ? [] : [`fill ${quoted([source, localImage(image.digest), mount.target])}`]),
+        ];
+        return { option: bind(source, 'nosuid', 'nodev'), steps };
+      }
+      case 'host': {
+        const path = quoted([mount.source]);
+        return { option: bind(mount.source, mount.propagation ?? 'rprivate'), steps: [`[ -e ${path} ] || mkdir -p ${path}`] };
+      }
+      case 'tmpfs': {
+        const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
+        return { option: `--tmpfs=${mount.target}:rw,nosuid,nodev,mode=${(mount.mode ?? 0o1777).toString(8)}${size}`, steps: [] };
+      }
+      case 'files': {
+        // /run is small and noexec.
+        const parent = join(CONTAINER_DATA, '.files', service.name);
+        const copy = join(parent, `${name}.${String(index)}`);
+        return { option: bind(copy, 'nosuid', 'nodev'), steps: [`mkdir -p ${parent}; rm -rf ${copy}; cp -a ${bundlePath(mount.source)} ${copy}`] };
+      }
+      case 'text': {
+        const path = `${name}.${String(index)}.text`;
+        return { option: bind(join(folder, path), 'nosuid', 'nodev'), steps: [], files: [file(path, resolve(mount.content), mount.mode ?? 0o444)] };
+      }
+    }
+  });
+}

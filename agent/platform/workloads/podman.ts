@@ -1,0 +1,75 @@
+/** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so each call is a unit. */
+import { hash, randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { outputOf } from '../sandbox/execution.ts';
+import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
+import { type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';
+import { systemdRun } from '../sandbox/systemd-run.ts';
+import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
+import { systemdHasController } from '../sandbox/this-machine.ts';
+import { IMAGE_REPOSITORY, localImage, RUN_OPTIONS } from './container-arguments.ts';
+
+const PACKAGES = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'nftables'];
+const INSTALL = `export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+command -v apt-get >/dev/null || { echo 'this system has no apt; install Podman 4.3 or later with its own tools' >&2; exit 1; }
+apt-get -q update >/dev/null; apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends --no-remove "$@" >/dev/null`;
+
+/** Returns the output, or throws with the last line of the errors. */
+export async function runAsRoot(description: string, command: readonly string[], timeoutMs = 2 * MINUTE): Promise<string> {
+  const properties = ['LogLevelMax=notice', `RuntimeMaxSec=${String(timeoutMs)}ms`];
+  const { code, stdout, stderr } = await outputOf(systemdRun({ description: `roboNet ${description}`, mode: 'attached', properties, command }), 0);
+  if (code === 0) return stdout;
+  throw new Error(stderr.trim().split('\n').at(-1) || `${description} ended with code ${String(code)}`);
+}
+
+export async function installPodman(): Promise<void> {
+  await runAsRoot('installation of Podman', ['/bin/sh', '-c', INSTALL, 'sh', ...PACKAGES], 30 * MINUTE);
+}
+
+export async function loadedImages(): Promise<readonly string[]> {
+  const listed = await runAsRoot('list of images', ['podman', 'images', '--format={{.Repository}}:{{.Tag}}']);
+  return listed.split('\n').flatMap((name) => (name.startsWith(`${IMAGE_REPOSITORY}:`) ? [`sha256:${name.slice(IMAGE_REPOSITORY.length + 1)}`] : []));
+}
+
+export async function loadImage(layout: string, digest: string): Promise<void> {
+  const script = 'cd "$1" && id=$(podman pull --quiet "oci:.:$2") && podman tag "$id" "$2"';
+  await runAsRoot('loading of an image', ['/bin/sh', '-c', script, 'sh', layout, localImage(digest)], 60 * MINUTE);
+}
+
+export async function unloadImage(digest: string): Promise<void> {
+  // Podman exits with 2 if a container uses it.
+  await runAsRoot('removal of an image', ['/bin/sh', '-c', 'podman rmi --ignore "$1" || [ $? = 2 ]', 'sh', localImage(digest)]);
+}
+
+export function execInContainer(container: string, command: readonly string[]): Confined {
+  const name = `robonet-task-${randomBytes(8).toString('hex')}.service`;
+  const words = wordsOf({ command: ['podman', 'exec', '--interactive', '--', container, ...command] });
+  return attachedUnit({ name, description: `roboNet command in ${container}`, properties: ['LogLevelMax=notice'], command: words }, undefined);
+}
+
+/** A task in a container of its own. Files arrive through the image's shell, in an empty working directory. */
+export function taskInContainer(task: SandboxCommand, digest: string, needsFolder: boolean, runDirectory: string): Confined {
+  if (task.grant !== undefined && Object.keys(task.grant).length > 0) throw new Error('a task with an image takes no grant but secrets');
+  const id = `robonet-task-${hash('sha256', task.id).slice(0, 16)}`;
+  const secrets = Object.entries(task.secrets ?? {});
+  if (secrets.some(([, value]) => /[\r\n]/.test(value))) throw new Error('a task with an image takes no secret with a line break');
+  const environmentFile = join(runDirectory, `${id}.env`);
+  writeFileSync(environmentFile, secrets.map(([name, value]) => `${name}=${value}\n`).join(''), { mode: 0o600 });
+  const command = [
+    ...['podman', 'run', ...RUN_OPTIONS, `--name=${id}`, '--interactive', '--init', '--log-driver=none', '--sdnotify=ignore', '--entrypoint='],
+    ...(systemdHasController('memory') ? [`--memory=${String(memoryOf(task))}`] : []),
+    `--pids-limit=${String(SANDBOX_LIMITS.processesMax)}`,
+    ...(needsFolder ? ['--mount=type=tmpfs,destination=/robonet,exec,tmpfs-mode=1777', '--workdir=/robonet'] : []),
+    `--env-file=${environmentFile}`,
+    ...Object.entries(task.environment).map(([name, value]) => `--env=${name}=${value}`),
+    ...['--', localImage(digest), ...(needsFolder ? wordsOf(task) : task.command)],
+  ];
+  const properties = [
+    ...['Delegate=yes', 'KillMode=mixed', 'CPUWeight=20', 'OOMPolicy=continue'],
+    `RuntimeMaxSec=${String(task.timeoutMs + SANDBOX_LIMITS.graceMs + 5 * SECOND)}ms`,
+    `ExecStopPost=/bin/sh -c "podman rm --force --ignore --time=0 ${id} >/dev/null 2>&1"`,
+  ];
+  return attachedUnit({ name: `${id}.service`, description: 'a command of the mesh', properties, command }, environmentFile);
+}
