@@ -1,0 +1,121 @@
+/** What the images feature offers to clients and other features. */
+import * as z from 'zod';
+import type { BundledFile, LoadedImage } from '#agent/platform/containers.ts';
+import type { ApiMethodSpec, Contract } from '#agent/platform/contract.ts';
+import { nothing } from '#agent/platform/inputs.ts';
+import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
+import { errors } from './errors.ts';
+
+export const bundle = z
+  .array(
+    z.strictObject({
+      path: z
+        .string()
+        .refine((path) => path === '' || path.split('/').every((part) => /^(?!\.\.?$)[^\0]+$/.test(part)), { error: 'expected a relative path without ".."' }),
+      mode: z.int().transform((mode) => mode & 0o777),
+      content: z.base64().nullable().describe('null for a folder'),
+    }),
+  )
+  .readonly();
+
+export const imageView = imagePin.extend({
+  name: z.string().describe('the name under which it was last stored'),
+  tags: z.array(z.string()).describe('the names that stand for it now'),
+  bytes: z.number().describe('as stored, for all its architectures'),
+  isPushed: z.boolean(),
+  usedBy: z.array(z.string()),
+});
+export type ImageView = z.infer<typeof imageView>;
+
+const query = z.strictObject({ image: imageReference, refresh: z.boolean().default(false).describe('ask the registry even if the mesh has this name') });
+const progress = z.object({ text: z.string(), pin: imagePin.optional().describe('in the last item') });
+export type PullProgress = z.infer<typeof progress>;
+
+/** A feature that refers to images by digest declares it as `FEATURE.images`. It must fail rather than answer from an old copy of the store. */
+export const imagesInUseMethod = {
+  summary: 'The images and files that are needed now or for a rollback.',
+  role: 'viewer',
+  risk: 'read',
+  input: nothing,
+  output: z.array(z.object({ digest: digestSchema, user: z.string() })),
+} as const satisfies ApiMethodSpec;
+
+export const settings = z.object({ insecure: z.string().default('').describe('registries without TLS, as HOST:PORT, separated by commas') });
+
+export const contract = {
+  api: {
+    'images.resolve': {
+      summary: 'The digest and architectures that a name stands for. Stores nothing.',
+      role: 'user',
+      risk: 'read',
+      input: query,
+      output: imagePin,
+    },
+    'images.pull': {
+      summary: 'Fetch an image into the mesh, unless it is there.',
+      role: 'user',
+      risk: 'write',
+      input: query,
+      output: progress,
+      streams: 'items',
+    },
+    'images.list': { summary: 'The images in the mesh.', role: 'viewer', risk: 'read', input: nothing, output: z.array(imageView) },
+    'images.missing': {
+      summary: 'Which of these layers and manifests the mesh lacks.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ digests: z.array(digestSchema) }),
+      output: z.array(digestSchema),
+    },
+    'images.put-blob': {
+      summary: 'Store the request body as a layer or manifest.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ digest: digestSchema }),
+      output: z.null(),
+    },
+    'images.tag': {
+      summary: 'Name an image whose layers and manifests are stored.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ image: imageReference, digest: digestSchema }),
+      output: imagePin,
+    },
+    'images.put-files': {
+      summary: 'Store files for a container to mount. A long list goes into the request body, as JSON.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ files: bundle.optional(), dryRun: z.boolean().default(false) }),
+      output: z.object({ digest: digestSchema }),
+    },
+    'images.prune': {
+      summary: 'Remove the images that no service needs. A pushed image stays while it has a tag, unless it is named.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ image: imageReference.optional(), dryRun: z.boolean().default(false) }),
+      output: z.array(imageView),
+    },
+  },
+  operations: { 'images.setup': { summary: 'Install Podman.', risk: 'policy', input: z.object({}) } },
+  settings,
+  errors,
+} as const satisfies Contract;
+
+export interface Images {
+  /** Fetches the image into the mesh if it is not there. With `dryRun`, only asks the registry. */
+  pin(image: string, dryRun: boolean): Promise<ImagePin>;
+  /** Makes sure that this node's Podman has them. */
+  load(digests: readonly string[]): Promise<readonly LoadedImage[]>;
+  /** The same, but it trusts an earlier load. */
+  preload(digest: string): Promise<void>;
+  files(digest: string): Promise<readonly BundledFile[]>;
+}
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    images: typeof contract;
+  }
+  interface Provided {
+    images: Images;
+  }
+}

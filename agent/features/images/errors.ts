@@ -1,0 +1,63 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+const effect = 'Nothing that runs was changed.';
+
+export const errors = defineErrors({
+  'RN-IMAGE-001': {
+    title: 'the image does not exist',
+    why: 'Neither the mesh nor the registry has an image with this name and tag.',
+    effect,
+    next: 'Check the name and the tag. For an image that you built, run `robonet image push`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-IMAGE-002': {
+    title: 'the image is for another architecture',
+    why: 'It was built for none of the processors of the nodes that run containers.',
+    effect,
+    next: 'Choose a tag for your nodes, or build one with `docker build --platform linux/arm64`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-IMAGE-003': {
+    title: "the registry's rate limit is reached",
+    why: 'The registry allows only a number of downloads for each address or account.',
+    effect: `${effect} Layers that were fetched are kept.`,
+    next: 'Try again later, or store an account; see `robonet image pull --help`.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-IMAGE-004': {
+    title: 'the registry refuses access',
+    why: 'The image is private, the credentials are wrong, or the image does not exist: many registries do not say which.',
+    effect,
+    next: 'Check the name. For a private image, see `robonet image pull --help`.',
+    retry: 'never',
+    exit: EXIT.notPermitted,
+  },
+  'RN-IMAGE-005': {
+    title: 'the registry is unavailable',
+    why: 'It cannot be reached from this node, or it reports a fault of its own.',
+    effect: `${effect} Layers that were fetched are kept.`,
+    next: 'Try again later. Without internet, use `robonet image push`.',
+    retry: 'later',
+    exit: EXIT.unavailable,
+  },
+  'RN-IMAGE-006': {
+    title: 'the image is not valid',
+    why: 'Its name or format is not understood, or its content does not match its digest.',
+    effect,
+    next: 'Check the name, or save the image again with `docker save`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-IMAGE-007': {
+    title: 'the disk is too full for the image',
+    why: 'Podman unpacks images on the system disk.',
+    effect,
+    next: 'Free space on that node, for example with `robonet image prune`.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
+});

@@ -1,0 +1,27 @@
+/** Container images, kept in the object store and loaded into Podman on the nodes that need them. */
+import { existsSync } from 'node:fs';
+import { containerSkills } from '#agent/platform/containers.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { commands } from './commands.ts';
+
+export const images: Feature = {
+  name: 'images',
+  requires: ['approvals', 'secrets', 'objects'],
+  exports: ['pull-progress.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  background: (platform, wake) => {
+    const { store, health, directory } = platform;
+    const announce = (): void => platform.announce({ skills: containerSkills() });
+    const check = (): void => {
+      if (store.local.list('trusted/images/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
+    };
+    announce();
+    health.every('looking for Podman', MINUTE, announce);
+    check();
+    return store.onChange('trusted/images/', check);
+  },
+};

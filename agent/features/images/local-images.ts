@@ -1,0 +1,115 @@
+/** Loads the mesh's images into this node's Podman. What is loaded starts without the object store. */
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/containers.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { bundle } from './contract.ts';
+import { errors } from './errors.ts';
+import type { Library } from './library.ts';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import { digestOf, hexOf, OCI, parseDocument, plainManifest, variantsOf } from './manifests.ts';
+
+const PODMAN_STORAGE = '/var/lib/containers';
+const check = z.object({ command: z.array(z.string()), intervalMs: z.number(), timeoutMs: z.number(), startPeriodMs: z.number(), retries: z.number() });
+const saved = z.array(z.object({ digest: z.string(), volumes: z.array(z.string()), healthCheck: check.partial().optional() }));
+
+export class LocalImages {
+  readonly #platform: Platform;
+  readonly #library: Library;
+  readonly #file: StateFile;
+  readonly #loaded: Map<string, LoadedImage>;
+  readonly #loading = new Map<string, Promise<LoadedImage>>();
+
+  constructor(platform: Platform, library: Library) {
+    this.#platform = platform;
+    this.#library = library;
+    this.#file = platform.state.file({ name: 'loaded.json', isCache: true });
+    this.#loaded = new Map((this.#file.readJson((json) => saved.parse(json)).value ?? []).map((image) => [image.digest, image]));
+  }
+
+  /** Somebody may have removed an image from Podman, so it asks. */
+  async load(digests: readonly string[]): Promise<readonly LoadedImage[]> {
+    const present = await (await this.#platform.workloads.containers()).images();
+    for (const digest of digests) if (!present.includes(digest)) this.#loaded.delete(digest);
+    const images: LoadedImage[] = [];
+    for (const digest of digests) images.push(await this.preload(digest));
+    return images;
+  }
+
+  async preload(digest: string): Promise<LoadedImage> {
+    const known = this.#loaded.get(digest) ?? this.#loading.get(digest);
+    if (known !== undefined) return known;
+    const loading = this.#load(digest).finally(() => this.#loading.delete(digest));
+    this.#loading.set(digest, loading);
+    return loading;
+  }
+
+  async files(digest: string): Promise<readonly BundledFile[]> {
+    const path = join(this.#bundles(), hexOf(digest));
+    let bytes = existsSync(path) ? await readFile(path) : undefined;
+    if (bytes === undefined || digestOf(bytes) !== digest) {
+      bytes = await this.#library.document(await this.#library.objects(), digest, LIMITS.bundleBytesMax);
+      await mkdir(this.#bundles(), { recursive: true });
+      await writeFile(path, bytes);
+    }
+    return parseDocument(bundle, bytes, 'the list of files');
+  }
+
+  /** Drops the copies of what the mesh has removed. Needs a quorum. */
+  async collect(): Promise<void> {
+    const bundles = existsSync(this.#bundles()) ? await readdir(this.#bundles()) : [];
+    const isRemoved = async (digest: string): Promise<boolean> =>
+      this.#library.records.local.get(digest) === undefined && (await this.#library.records.get(digest)) === undefined;
+    for (const name of bundles) if (await isRemoved(`sha256:${name}`)) await rm(join(this.#bundles(), name));
+    for (const digest of [...this.#loaded.keys()]) {
+      if (!(await isRemoved(digest))) continue;
+      await (await this.#platform.workloads.containers()).unload(digest);
+      this.#loaded.delete(digest);
+      this.#file.writeJson([...this.#loaded.values()]);
+    }
+  }
+
+  async #load(digest: string): Promise<LoadedImage> {
+    const { members, workloads, dataDisk, directory } = this.#platform;
+    const { name: node, capabilities } = members.self();
+    const name = this.#library.records.local.get(digest)?.value.name ?? digest;
+    const objects = await this.#library.objects();
+    const [variant] = (await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#library.document(objects, each))).variants;
+    if (variant === undefined) throw new Fault(errors['RN-IMAGE-002'], `the image ${name} is not for the architecture of ${node}`);
+    const needed = variant.layers.reduce((sum, { size }) => sum + size, 0) * LIMITS.unpackedFactor + LIMITS.reserveBytes;
+    const { bavail, bsize } = await statfs(existsSync(PODMAN_STORAGE) ? PODMAN_STORAGE : '/var/lib');
+    const full = (detail: string): Fault => new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
+    if (bavail * bsize < needed) throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(bavail * bsize)} are free`);
+
+    const layout = join(dataDisk.folder('images') ?? directory, `loading-${hexOf(digest)}`);
+    const blob = (each: string): string => join(layout, 'blobs/sha256', hexOf(each));
+    const manifest = plainManifest(variant);
+    const annotations = { 'org.opencontainers.image.ref.name': localImage(digest) };
+    const manifests = [{ mediaType: `${OCI}.manifest.v1+json`, digest: digestOf(manifest), size: manifest.length, annotations }];
+    try {
+      await mkdir(join(layout, 'blobs/sha256'), { recursive: true });
+      await writeFile(join(layout, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}');
+      await writeFile(join(layout, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
+      await writeFile(blob(digestOf(manifest)), manifest);
+      for (const each of [variant.config, ...variant.layers]) await writeFile(blob(each.digest), this.#library.content(objects, each.digest, each.size));
+      await (await workloads.containers()).load(layout, digest);
+    } catch (error) {
+      throw /no space left/i.test(messageOf(error)) ? full('no space is left') : error;
+    } finally {
+      await rm(layout, { recursive: true, force: true });
+    }
+    const image = { digest, ...variant.settings };
+    this.#file.writeJson([...this.#loaded.set(digest, image).values()]);
+    return image;
+  }
+
+  #bundles(): string {
+    return join(this.#platform.directory, 'files');
+  }
+}

@@ -1,0 +1,41 @@
+/** Pulls images from a command, and shows the progress. */
+import type { AgentClient } from '#agent/api/client.ts';
+import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { assert } from '#core/errors/assert.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+interface PullOptions {
+  /** Ask the registry even if the mesh has the name. */
+  readonly refresh?: boolean;
+  /** Fetch no layers. */
+  readonly dryRun?: boolean;
+}
+
+export async function pullImage(
+  client: AgentClient,
+  image: string,
+  { output, signal }: VerbContext,
+  { refresh = false, dryRun }: PullOptions = {},
+): Promise<ImagePin> {
+  if (dryRun === true) return client.call('images.resolve', { image, refresh }, { signal, timeoutMs: 0 });
+  let result: ImagePin | undefined;
+  for await (const { text, pin } of client.stream('images.pull', { image, refresh }, { signal })) {
+    if (pin === undefined) output.note(output.notePalette.dim(printable(text)));
+    result = pin;
+  }
+  assert(result !== undefined, 'a pull ends with its pin');
+  return result;
+}
+
+/** Pins the containers that have no pin; with `refresh`, all. */
+export async function pullImages(client: AgentClient, containers: Containers, context: VerbContext, options: PullOptions = {}): Promise<Containers> {
+  const pins = new Map<string, ImagePin>();
+  const pinned: Record<string, ContainerSpec> = {};
+  for (const [name, container] of Object.entries(containers)) {
+    const kept = options.refresh === true ? undefined : container.pin;
+    if (kept === undefined && !pins.has(container.image)) pins.set(container.image, await pullImage(client, container.image, context, options));
+    pinned[name] = { ...container, pin: kept ?? pins.get(container.image) };
+  }
+  return pinned;
+}

@@ -1,0 +1,77 @@
+/** `robonet image push`. */
+import { spawnSync } from 'node:child_process';
+import { createReadStream, existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { compose } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { clientFor } from '#agent/cli/connection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { readArchive } from './archive.ts';
+import { errors } from './errors.ts';
+import { parseReference } from './reference.ts';
+
+export async function pushImage(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const source = invocation.argument(0) ?? '';
+  const isFile = source === '-' || existsSync(source);
+  // /tmp may be in memory.
+  const folder = await mkdtemp(join(process.env['TMPDIR'] ?? (existsSync('/var/tmp') ? '/var/tmp' : tmpdir()), 'robonet-image-'));
+  try {
+    const stream = source === '-' ? process.stdin : createReadStream(isFile ? source : saved(source, folder));
+    const { images, blobs } = await readArchive(uncompressed(stream), folder);
+    const given = invocation.argument(1) ?? (isFile ? undefined : source);
+    if (given !== undefined && images.length !== 1)
+      throw new Fault('RN-CLI-001', `the archive has ${String(images.length)} images, so they keep their own names`);
+    const tags = images.flatMap(({ digest, names }) => (given === undefined ? names : [given]).map((image) => ({ image, digest })));
+    if (tags.length === 0) throw new Fault('RN-CLI-001', `the image has no name: run \`robonet image push ${source} NAME:TAG\``);
+    const names = tags.map(({ image }) => parseReference(image).name);
+    if (invocation.flag('dryRun')) return sayWould(context, printable(`store ${names.join(', ')} in the mesh`));
+    const missing = new Set(await client.call('images.missing', { digests: blobs.map(({ digest }) => digest) }, { signal }));
+    for (const { digest, size, file } of blobs) {
+      if (!missing.delete(digest)) continue;
+      output.note(output.notePalette.dim(`sending ${digest.slice(0, 19)} (${formatBytes(size)})`));
+      await client.call('images.put-blob', { digest }, { signal, body: createReadStream(file) });
+    }
+    for (const tag of tags) {
+      const pin = await client.call('images.tag', tag, { signal });
+      output.document('image', { name: tag.image, ...pin });
+      output.line(printable(`${tag.image} is in the mesh for ${pin.architectures.join(', ')} (${pin.digest.slice(0, 19)}).`));
+    }
+    return undefined;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Has Docker or Podman write the archive. */
+function saved(image: string, folder: string): string {
+  const file = join(folder, 'saved.tar');
+  const reasons = [`there is no file ${image}`];
+  for (const engine of ['docker', 'podman']) {
+    const { status, error, stderr } = spawnSync(engine, ['save', '--output', file, '--', image], { encoding: 'utf8', stdio: ['ignore', 'ignore', 'pipe'] });
+    if (status === 0) return file;
+    reasons.push(error === undefined ? `${engine}: ${stderr.trim().split('\n').at(-1) ?? ''}` : `${engine} is not installed`);
+  }
+  throw new Fault(errors['RN-IMAGE-001'], printable(reasons.join('; ')), {
+    next: 'Name an archive, or an image that `docker images` or `podman images` lists.',
+  });
+}
+
+async function* uncompressed(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const chunks = stream[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (first.done === true) return;
+  const whole = (async function* (): AsyncGenerator<Buffer> {
+    yield first.value;
+    yield* { [Symbol.asyncIterator]: () => chunks };
+  })();
+  yield* first.value.toString('hex', 0, 2) === '1f8b' ? (compose(whole, createGunzip()) as AsyncIterable<Buffer>) : whole;
+}
