@@ -13,6 +13,7 @@ import { files } from './features/files/feature.ts';
 import { forge } from './features/forge/feature.ts';
 import { hardware } from './features/hardware/feature.ts';
 import { identity } from './features/identity/feature.ts';
+import { images } from './features/images/feature.ts';
 import { kv } from './features/kv/feature.ts';
 import { language } from './features/language/feature.ts';
 import { logs } from './features/logs/feature.ts';
@@ -56,6 +57,7 @@ export const features: readonly Feature[] = [
   objects,
   backups,
   s3,
+  images,
   tasks,
   metrics,
   alerts,

@@ -1,9 +1,20 @@
 /** `platform.workloads.containers()`: Podman on this node (docs/internals/containers.md). */
+import { existsSync } from 'node:fs';
 import type { Spawned } from './sandbox/execution.ts';
 import type { ContainerSpec } from './workloads/container-spec.ts';
 
 /** What a node with Podman announces. */
 export const CONTAINERS_SKILL = 'containers';
+export const IMAGE_REPOSITORY = 'localhost/robonet';
+
+/** Netavark came with Podman 4. */
+export function containerSkills(): readonly string[] {
+  const needed = [['/run/systemd/system'], ['/usr/bin/podman', '/usr/local/bin/podman'], ['/usr/lib/podman/netavark', '/usr/libexec/podman/netavark']];
+  return needed.every((paths) => paths.some((path) => existsSync(path))) ? [CONTAINERS_SKILL] : [];
+}
+
+/** An image's name in Podman. */
+export const localImage = (digest: string): string => `${IMAGE_REPOSITORY}:${digest.slice('sha256:'.length)}`;
 
 export interface HealthCheck {
   readonly command: readonly string[];
@@ -51,7 +62,7 @@ export interface ContainerEngine {
   /** Leaves an image that a container uses. */
   unload(digest: string): Promise<void>;
   /** The ports of `wanted` on which something other than this service listens. */
-  takenPorts(service: string, wanted: ContainerGroup): readonly string[];
+  takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]>;
   /** `container` may be left out if the service has only one. */
   attach(service: string, container: string | undefined, command: readonly string[]): Spawned;
   restart(service: string, container: string | undefined): Promise<void>;

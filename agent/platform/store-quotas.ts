@@ -34,6 +34,7 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   objects: { reservedBytes: 96 * KIB },
   sentinel: { reservedBytes: 64 * KIB },
   volumes: { reservedBytes: 48 * KIB },
+  images: { reservedBytes: 32 * KIB, next: 'Run `robonet image prune`.' },
   s3: { reservedBytes: 32 * KIB },
   forge: { reservedBytes: 32 * KIB },
   drills: { reservedBytes: 32 * KIB },

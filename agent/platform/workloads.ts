@@ -1,4 +1,5 @@
 /** `platform.workloads`: starts what this node runs for the mesh, and lists it (docs/internals/workloads.md). */
+import type { ContainerEngine, ContainerGroup, ContainerStatus } from './containers.ts';
 import type { Principal } from './principal.ts';
 import type { Spawned } from './sandbox/execution.ts';
 import type { SandboxCommand } from './sandbox/sandbox.ts';
@@ -29,6 +30,10 @@ export interface ServiceWorkload extends Omit<WorkloadIdentity, 'kind'>, Pick<Sa
   readonly restartMs: number;
   /** Processes and threads. */
   readonly processesMax: number;
+  /** Containers run instead of the command. */
+  readonly group?: ContainerGroup | undefined;
+  /** Names that lead to this node from inside the containers. */
+  readonly hosts?: readonly string[] | undefined;
   readonly volumes?: AttachedVolumes | undefined;
 }
 
@@ -41,13 +46,16 @@ export interface AttachedVolumes {
 
 export interface ProcessState {
   readonly version: string;
-  /** 0 between an exit and the restart. */
+  /** 0 between an exit and the restart. For containers, a number that changes when one restarts. */
   readonly pid: number;
   readonly restarts: number;
   /** How the last process ended, such as "exited with code 1" or "ran out of memory". */
   readonly exit: string;
   /** Of all its processes since the last start. */
   readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };
+  readonly containers?: readonly ContainerStatus[];
+  /** Why a container is not ready. */
+  readonly unready?: string | undefined;
 }
 
 export interface OutputLine {
@@ -56,6 +64,7 @@ export interface OutputLine {
   readonly cursor: string;
   /** The version that wrote it, if known. */
   readonly version?: string;
+  readonly container?: string;
 }
 
 export interface CommandResult {
@@ -81,7 +90,7 @@ export interface Driver {
   /** The names of all that are supervised, also those that an earlier agent started. */
   adopt(): Promise<readonly string[]>;
   /** The program's output, and causes of an exit that only the supervisor knows. */
-  logs(name: string, lines: number, after: string | undefined): Promise<readonly OutputLine[]>;
+  logs(name: string, lines: number, after: string | undefined, container?: string): Promise<readonly OutputLine[]>;
   /** Runs another command with the user, folder, environment and confinement of a running service. */
   exec(spec: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
   /** False if a connection to this port on 127.0.0.1 would reach another program. */
@@ -113,6 +122,7 @@ export interface Workloads {
   /** The same for the strict sandbox. `directory` is for the sandbox's own files. */
   strictLauncher(directory: string): Promise<StrictLaunch>;
   readonly services: Driver & { homeOf(name: string): string };
+  containers(): Promise<ContainerEngine>;
   /** Lists work that is not one process, such as a pool worker between jobs, until `work` settles. */
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result>;
   list(): readonly WorkloadIdentity[];

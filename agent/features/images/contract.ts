@@ -108,6 +108,7 @@ export interface Images {
   load(digests: readonly string[]): Promise<readonly LoadedImage[]>;
   /** The same, but it trusts an earlier load. */
   preload(digest: string): Promise<void>;
+  preloadFiles(digest: string): Promise<void>;
   files(digest: string): Promise<readonly BundledFile[]>;
 }
 

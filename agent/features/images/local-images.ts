@@ -50,6 +50,10 @@ export class LocalImages {
     return loading;
   }
 
+  async preloadFiles(digest: string): Promise<void> {
+    if (!existsSync(join(this.#bundles(), hexOf(digest)))) await this.files(digest);
+  }
+
   async files(digest: string): Promise<readonly BundledFile[]> {
     const path = join(this.#bundles(), hexOf(digest));
     let bytes = existsSync(path) ? await readFile(path) : undefined;

@@ -55,6 +55,7 @@ export function start(platform: Platform): Service<'images'> {
       },
       load: (digests) => local.load(digests),
       preload: async (digest) => void (await local.preload(digest)),
+      preloadFiles: (digest) => local.preloadFiles(digest),
       files: (digest) => local.files(digest),
     },
     stop: unsubscribe,

@@ -10,14 +10,16 @@ import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 
 const parseWhole = (text: string): Parsed<number> => (/^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`));
+const parsePort = (text: string): Parsed<string> => (/^\d{1,9}(?::\d{1,9})?$/.test(text) ? parsed(text) : problem(`'${text}' is not a whole number`));
 
 const nameArgument: ArgumentSpec = { form: '<name>', text: 'the name of the service' };
 const commandArgument: ArgumentSpec = { form: '[command...]', text: 'after --, a program that stays in the foreground; no shell reads it', isForeign: true };
 const specOptions: readonly OptionSpec[] = [
+  { flags: '--image <image>', text: "run this container image; a command replaces the image's own" },
   { flags: '--replicas <number>', text: 'how many nodes run it (a new service: 1)', parse: parseWhole },
   { flags: '--needs <list>', text: 'what a node must have, as with `robonet run` (repeatable)', repeatable: true },
   { flags: '--on <node>', text: 'use only this node (repeatable)', repeatable: true, complete: nodeNames },
-  { flags: '--port <number>', text: 'check that it accepts connections on this port', parse: parseWhole },
+  { flags: '--port <number>', text: 'check that it accepts connections on this port; an image publishes it, or HOST:CONTAINER', parse: parsePort },
   { flags: '--health <path>', text: 'check that this HTTP path on --port returns 2xx or 3xx' },
   { flags: '--health-cmd <command>', text: "check that this shell command exits with 0, as the service's user" },
   { flags: '--start-period <duration>', text: 'time to pass the first health check (a new service: 2m)', parse: parseDuration },
@@ -51,6 +53,7 @@ const verbs: readonly VerbSpec[] = [
     examples: [
       ['robonet service run web --replicas 2 --port 8080 --health / -- busybox httpd -f -p 8080 -h /srv/www', 'a web server on two nodes'],
       ['robonet service run notes --volume data -- notes-server --database data/notes.db', 'with data that survives its node'],
+      ['robonet service run blog --image nginx:1.27 --port 8080:80', 'a container, on port 8080 of its node'],
       ['robonet service run cam --on door-pi --device /dev/video0 -- ustreamer', 'with access to a camera'],
     ],
     exits: deployExits,

@@ -1,11 +1,13 @@
 /** What the services feature offers to clients and other features. */
 import * as z from 'zod';
+import { imagesInUseMethod } from '#agent/features/images/contract.ts';
+import { CONTAINER_STATES } from '#agent/platform/containers.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containersSchema } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, containersSchema } from '#agent/platform/workloads/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -62,6 +64,10 @@ const replicaStatus = z.object({
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   cpuPercent: z.number().optional().describe('100 is one core'),
   memoryBytes: z.number().optional(),
+  containers: z
+    .array(z.object({ name: z.string(), state: z.enum(CONTAINER_STATES) }))
+    .readonly()
+    .optional(),
 });
 export type ReplicaStatus = z.infer<typeof replicaStatus>;
 
@@ -117,13 +123,18 @@ export const historyEntry = z.object({
 });
 export type HistoryEntry = z.infer<typeof historyEntry>;
 
-const logLine = z.object({ at: z.number(), text: z.string(), version: z.string().optional() });
+const logLine = z.object({ at: z.number(), text: z.string(), version: z.string().optional(), container: z.string().optional() });
 export type LogLine = z.infer<typeof logLine>;
 export const nodeLogLine = logLine.extend({ node: z.string(), isError: z.boolean().describe("`text` says why this node's log cannot be read") });
 export type NodeLogLine = z.infer<typeof nodeLogLine>;
 
 const named = z.strictObject({ name: serviceName });
-const logQuery = { name: serviceName, lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
+const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
+const replicaNode = nodeReference.optional().describe('default: the first replica');
+const execCommand = z.array(text).min(1).readonly();
+const execOutput = z.union([z.object({ stream: z.enum(['stdout', 'stderr']), data: z.string().describe('base64') }), z.object({ code: z.int() })]);
+export type ExecOutput = z.infer<typeof execOutput>;
+const logQuery = { name: serviceName, container: containerName.optional(), lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
 
 export const contract = {
   api: {
@@ -168,6 +179,22 @@ export const contract = {
       input: named.extend({ node: nodeReference, dryRun: z.boolean().default(false) }),
       output: z.object({ path: z.string() }),
     },
+    'services.exec': {
+      summary: 'Run a command in a container. Its input is `input`, or the request body.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ ...inContainer, node: replicaNode, command: execCommand, input: z.string().optional() }),
+      output: execOutput,
+      streams: 'items',
+    },
+    'services.restart-container': {
+      summary: 'Restart one container of each replica.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject(inContainer),
+      output: z.null(),
+    },
+    'services.images': imagesInUseMethod,
     'services.dependants': dependantsMethod,
     'services.revert-node': revertNodeMethod,
     'services.list': {
@@ -196,8 +223,16 @@ export const contract = {
   rpc: {
     'services.report': { summary: 'The replicas on this node, and whether it accepts more.', access: 'read', input: nothing.loose(), output: nodeReport },
     'services.folders': { summary: 'The service folders on this node that hold data.', access: 'read', input: nothing.loose(), output: z.array(dataFolder) },
+    'services.restart-here': { summary: 'Restart a container on this node.', access: 'work', input: z.object(inContainer), output: z.null() },
   },
   streams: {
+    'services.exec-here': {
+      summary: 'Run a command in a container on this node.',
+      access: 'work',
+      input: z.object({ ...inContainer, command: execCommand }),
+      upload: 'bytes',
+      output: execOutput,
+    },
     'services.tail': {
       summary: "The last lines of a service's log on this node, after a cursor.",
       access: 'work',

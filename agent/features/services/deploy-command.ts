@@ -1,14 +1,15 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { confirm } from '#agent/features/approvals/run-operation.ts';
+import { pullImages } from '#agent/features/images/pull-progress.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
+import { describePrivileges, describeProgram, MAIN_CONTAINER } from './containers.ts';
 import type { ServiceSpec } from './contract.ts';
 import { readEnvFiles } from './env-file.ts';
 import { errors } from './errors.ts';
@@ -29,7 +30,8 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
 ]);
 
 export async function runService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  if (invocation.arguments.length < 2) throw new Fault('RN-CLI-001', 'give a name and a command: `robonet service run NAME -- COMMAND`');
+  if (invocation.arguments.length < 2 && invocation.text('image') === undefined)
+    throw new Fault('RN-CLI-001', 'give a name and a command: `robonet service run NAME -- COMMAND`, or --image IMAGE');
   return deploy(invocation, context, withOptions({ command: [], replicas: 1, needs: '', on: [], env: {}, secrets: {} }, invocation), 0);
 }
 
@@ -71,7 +73,7 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
     on: on.length > 0 ? on : base.on,
     env: { ...base.env, ...readEnvFiles(invocation.texts('envFile')), ...variablesOf(invocation, 'env') },
     secrets: { ...base.secrets, ...variablesOf(invocation, 'secret') },
-    port: invocation.number('port') ?? base.port,
+    port: invocation.text('port')?.split(':').map(Number)[0] ?? base.port,
     health: invocation.text('health') ?? base.health,
     healthCommand: check === undefined ? base.healthCommand : ['sh', '-c', check],
     startPeriodMs: invocation.number('startPeriod') ?? base.startPeriodMs,
@@ -79,13 +81,34 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
     memoryBytes: invocation.number('memory') ?? base.memoryBytes,
     volumes: withVolumes(base.volumes, invocation.texts('volume').map(parseVolume)),
     grant: grant === undefined ? base.grant : { ...base.grant, ...grant },
+    ...containerOptions(base, invocation),
   };
 }
 
-async function deploy(invocation: Invocation, context: VerbContext, spec: ServiceSpec, ifRevision: number): Promise<number | undefined> {
+/** `--image`, the command and `--port HOST:CONTAINER` describe a service's only container. */
+function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<ServiceSpec> {
+  const [image, words] = [invocation.text('image'), invocation.arguments.slice(1)];
+  const [host, inner] = invocation.text('port')?.split(':').map(Number) ?? [];
+  const all = Object.entries(base.containers ?? {});
+  if (image === undefined && all.length === 0 && inner !== undefined) throw new Fault('RN-CLI-001', '--port HOST:CONTAINER needs --image');
+  if (image === undefined && (all.length === 0 || (words.length === 0 && host === undefined))) return {};
+  if (all.length > 1) throw new Fault('RN-CLI-001', 'this service has several containers; change them in its Compose file');
+  const [name, own] = all[0] ?? [MAIN_CONTAINER, { image: image ?? '' }];
+  const mapped = own.ports?.find((each) => each.host === base.port);
+  const container = inner ?? mapped?.container;
+  const ports = host === undefined || container === undefined ? own.ports : [...(own.ports ?? []).filter((each) => each !== mapped), { host, container }];
+  const changed = { ...own, ...(image !== undefined && { image, pin: undefined }), command: words.length > 0 ? words : own.command, ports };
+  return { command: [], containers: { [name]: changed } };
+}
+
+async function deploy(invocation: Invocation, context: VerbContext, given: ServiceSpec, ifRevision: number): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
+  const spec =
+    given.containers === undefined
+      ? given
+      : { ...given, containers: await pullImages(client, given.containers, context, { dryRun: invocation.flag('dryRun') }) };
   const input = { name, spec, ifRevision, reason: invocation.text('reason'), ...(invocation.flag('adopt') && { adopt: true }) };
   const { change, diff, needsApproval, version } = await client.call('services.apply', { ...input, dryRun: true }, { signal });
   if (invocation.flag('dryRun')) {
@@ -94,7 +117,7 @@ async function deploy(invocation: Invocation, context: VerbContext, spec: Servic
   }
   if (change !== 'created') output.note(...(diff.length === 0 ? ['The definition is unchanged.'] : diff.map((line) => printable(line))));
   if (needsApproval) {
-    output.note(printable(`About to run \`${spec.command.join(' ')}\` as service ${name} with ${describeGrant(spec.grant, spec.secrets)}.`));
+    output.note(printable(`About to run \`${describeProgram(spec)}\` as service ${name} with ${describePrivileges(spec)}.`));
     if (!invocation.flag('yes')) await confirm(signal);
   }
   const { request } = await client.call('services.apply', input, { signal });

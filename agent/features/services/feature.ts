@@ -5,8 +5,8 @@ import { commands } from './commands.ts';
 
 export const services: Feature = {
   name: 'services',
-  requires: ['approvals', 'secrets', 'volumes', 'status'],
-  exports: ['env-file.ts', 'limits.ts', 'rollout-progress.ts'],
+  requires: ['approvals', 'secrets', 'images', 'volumes', 'status'],
+  exports: ['containers.ts', 'env-file.ts', 'limits.ts', 'rollout-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -4,6 +4,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
+import { describeProgram } from './containers.ts';
 import { diffOf } from './versions.ts';
 
 const COLUMNS = ['SERVICE', 'TIME', 'ACTION', 'AUTHOR', 'VERSION', 'OUTCOME', 'CHANGE'].map((heading) => ({ heading }));
@@ -13,7 +14,7 @@ export async function showHistory(invocation: Invocation, { output, signal }: Ve
   output.document('service-history', { changes });
   const rows = changes.map(({ name, at, action, author, spec, version, outcome }, index) => {
     const before = changes[index - 1]?.name === name ? changes[index - 1]?.spec : null;
-    const change = spec === null ? '' : before == null ? spec.command.join(' ') : diffOf(before, spec).join('; ');
+    const change = spec === null ? '' : before == null ? describeProgram(spec) : diffOf(before, spec).join('; ');
     return [name, at === null ? '-' : formatTimestamp(at), action, author ?? '-', version?.slice(0, 7) ?? '-', outcome ?? '-', change].map((cell) =>
       printable(cell),
     );

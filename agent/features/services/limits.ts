@@ -5,8 +5,9 @@ export const SERVICE_LIMITS = {
   /** Services in one mesh, and replicas of one service. */
   servicesMax: 64,
   replicasMax: 100,
-  /** One service's definition as JSON. */
+  /** One service's definition as JSON, and the same with containers. */
   specBytesMax: 8 * 1024,
+  containerSpecBytesMax: 14 * 1024,
   /** Processes and threads of one replica. */
   processesMax: 1_024,
   /** Default time between SIGTERM and SIGKILL. */
@@ -26,6 +27,10 @@ export const SERVICE_LIMITS = {
   failedChecksMax: 3,
   /** By default, a new process is restarted if it passes no check within this time. */
   startPeriodMs: 2 * MINUTE,
+  /** The same for containers, plus the start periods of their own checks. */
+  containerStartPeriodMs: 5 * MINUTE,
+  /** Time between a node's checks that it has the images of the services that could move to it. */
+  preloadMs: 5 * SECOND,
   /** A health command fails after this time. */
   healthCommandMsMax: 10 * SECOND,
   /** Failures in a row that make a crash loop. The delay before each further start doubles, up to the maximum. */

@@ -4,7 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { secretValuesOf } from './containers.ts';
 import type { NodeReport } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { isSelected } from './nodes.ts';
@@ -13,6 +15,7 @@ import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 
+const MASKED_CHARACTERS_MIN = 6;
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
 export class LocalReplicas {
@@ -74,11 +77,11 @@ export class LocalReplicas {
     };
   }
 
-  async logs(name: string, lines: number, after: string | undefined): Promise<readonly CursorLine[]> {
+  async logs(name: string, lines: number, after: string | undefined, container: string | undefined): Promise<readonly CursorLine[]> {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
     if (current !== undefined && after === undefined) await this.#readSecrets(current);
-    return (await this.#supervisor.logs(name, lines, after)).map((line) => ({ ...line, text: this.#parts.platform.redactor.mask(line.text) }));
+    return (await this.#supervisor.logs(name, lines, after, container)).map((line) => ({ ...line, text: this.#parts.platform.redactor.mask(line.text) }));
   }
 
   async close(): Promise<void> {
@@ -114,6 +117,11 @@ export class LocalReplicas {
   async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
     const values: Record<string, string> = {};
     for (const [variable, secret] of Object.entries(spec.secrets)) values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });
+    // A secret with many values also holds words such as `true`, which must stay readable.
+    for (const value of secretValuesOf(spec)) {
+      const text = resolverOf(values)(value);
+      if (/pass|secret|token|key/i.test(value.key ?? '') && text.length >= MASKED_CHARACTERS_MIN) this.#parts.platform.redactor.add(text);
+    }
     return values;
   }
 

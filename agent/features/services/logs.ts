@@ -15,7 +15,7 @@ interface Source {
 /** `sources` is read again each round, so that following continues when a replica moves. */
 export async function* readLogs(
   streams: StreamClient,
-  { name, lines, follow }: ParsedInputOf<Api['services.logs']>,
+  { name, container, lines, follow }: ParsedInputOf<Api['services.logs']>,
   sources: () => readonly Source[],
   signal: AbortSignal,
 ): AsyncGenerator<NodeLogLine> {
@@ -23,7 +23,7 @@ export async function* readLogs(
   const failed = new Set<string>();
   const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
     const after = cursors.get(aid);
-    const query = after === undefined ? { name, lines } : { name, lines: LIMITS.logLinesMax, after };
+    const query = after === undefined ? { name, container, lines } : { name, container, lines: LIMITS.logLinesMax, after };
     const found: NodeLogLine[] = [];
     try {
       for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND })) {

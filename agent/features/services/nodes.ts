@@ -1,6 +1,7 @@
 /** Which members can run a service, and what they report. */
 import type { Secrets } from '#agent/features/secrets/contract.ts';
 import type { Demand } from '#agent/features/volumes/contract.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -47,14 +48,14 @@ export class Nodes {
   obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     const holder = this.#volumes.holderOf(name, spec);
     const pinned = holder?.canMove === false && holder.node !== node.aid ? [`a local volume pins the service to ${this.nameOf(holder.node)}`] : [];
-    return [...this.#eligibility(node, spec).obstacles, ...this.#portConflicts(node.aid, name, spec), ...pinned];
+    return [...this.#eligibility(node, spec).obstacles, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec), ...pinned];
   }
 
   /** For the volumes feature, which chooses the holder and the standbys from it. */
   demandOf(name: string): Demand | undefined {
     const spec = this.#records.definitions.local.get(name)?.value.spec;
     if (spec === undefined || !hasVolumes(spec)) return undefined;
-    const obstaclesOf = (node: NodeView): readonly string[] => [...this.#eligibility(node, spec).obstacles, ...this.#portConflicts(node.aid, name, spec)];
+    const obstaclesOf = (node: NodeView): readonly string[] => [...this.#eligibility(node, spec).obstacles, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec)];
     return {
       volumes: spec.volumes ?? {},
       isRunning: spec.replicas > 0,
@@ -103,7 +104,7 @@ export class Nodes {
     const wanted = portsOf(spec);
     if (wanted.length === 0) return [];
     const others = this.#records.assignedTo(node).assignments.filter((other) => other.name !== name);
-    return others.flatMap((other) => portsOf(other.spec).flatMap((port) => (wanted.includes(port) ? [`service ${other.name} uses port ${String(port)}`] : [])));
+    return others.flatMap((other) => portsOf(other.spec).flatMap((port) => (wanted.includes(port) ? [`service ${other.name} uses port ${port}`] : [])));
   }
 
   /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
@@ -128,6 +129,13 @@ export class Nodes {
 /** Undefined if the node did not respond. An older agent would start the service without its volumes. */
 export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
   return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true ? 'its agent is too old for volumes' : report?.refusal;
+}
+
+function containerObstacles({ name, capabilities }: NodeView, { containers }: ServiceSpec): readonly string[] {
+  if (containers === undefined || capabilities === null) return [];
+  if (!capabilities.skills.includes(CONTAINERS_SKILL)) return [`no Podman; run \`robonet image setup --on ${name}\``];
+  const unfit = Object.values(containers).find(({ pin }) => pin?.architectures.includes(capabilities.arch) === false);
+  return unfit === undefined ? [] : [`the image ${unfit.image} is not for its architecture, ${capabilities.arch}`];
 }
 
 /** Stored definitions name nodes by identity, which survives a rename. */

@@ -1,9 +1,9 @@
 /** Services on the web page. */
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/panel.ts';
-import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { describePrivileges, describeProgram } from './containers.ts';
 import type { ServiceView } from './contract.ts';
 
 const TONES: Readonly<Record<string, Tone>> = { healthy: 'good', starting: 'active', updating: 'active', stopping: 'muted' };
@@ -55,7 +55,7 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       title: 'Details',
       entries: [
         ['State', stateCell(state)],
-        ['Command', { text: spec.command.join(' '), code: true }],
+        ['Command', { text: describeProgram(spec), code: true }],
         ['Needs', spec.needs || null],
         ['Not placed', unplaced],
         ['Stalled', stalled],
@@ -92,8 +92,8 @@ function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
 }
 
 function changes({ name, spec, previous }: ServiceView): readonly Action[] {
-  const privileges = previous === null ? '' : describeGrant(previous.grant, previous.secrets);
-  const confirm = `Return ${name} to \`${previous?.command.join(' ') ?? ''}\`${privileges === '' ? '' : ` with ${privileges}`}?`;
+  const privileges = previous === null ? '' : describePrivileges(previous);
+  const confirm = `Return ${name} to \`${previous === null ? '' : describeProgram(previous)}\`${privileges === '' ? '' : ` with ${privileges}`}?`;
   return [
     { label: 'Restart', method: 'services.restart', input: { name }, confirm: `Restart ${name}, one replica at a time?` },
     { label: 'Scale', method: 'services.scale', input: { name }, fields: [{ name: 'replicas', label: `Replicas (now ${spec.replicas})` }] },

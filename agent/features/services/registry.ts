@@ -4,11 +4,12 @@ import type { Author } from '#agent/platform/author.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/principal.ts';
-import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Write } from '#mesh/store/types.ts';
+import { withPins } from './container-definition.ts';
+import { describePrivileges, describeProgram } from './containers.ts';
 import { type Applied, type ChangeAction, serviceSpec, type ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
 import { type Change, withChange } from './history.ts';
@@ -36,7 +37,7 @@ export class Registry {
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
     const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
-    const spec = { ...given, on: [...new Set(on)].sort() };
+    const spec = await withPins(this.#parts, name, { ...given, on: [...new Set(on)].sort() }, before, dryRun);
     const version = versionOf(spec);
     const isNewVersion = before === undefined || versionOf(before) !== version;
     const isAdoption = !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
@@ -66,7 +67,7 @@ export class Registry {
     const result = { change: before === undefined ? 'created' : 'updated', diff, version, needsApproval, request: null } as const;
     if (needsApproval && !dryRun) {
       const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
-      const summary = `on ${where} with ${describeGrant(spec.grant, spec.secrets)}: ${spec.command.join(' ')}`;
+      const summary = `on ${where} with ${describePrivileges(spec)}: ${describeProgram(spec)}`;
       const transaction = { checks, writes: [...writes.reverse(), ...permissions.approve(name, spec, author)] };
       return { ...result, request: (await platform.store.requestApproval(transaction, reason ?? summary)).request };
     }
@@ -147,11 +148,13 @@ export class Registry {
   }
 
   #check(name: string, spec: ServiceSpec): void {
-    if (spec.command.length === 0) throw refused('a service needs a command', 'Give one after --.');
+    const bytesMax = spec.containers === undefined ? LIMITS.specBytesMax : LIMITS.containerSpecBytesMax;
+    if (spec.command.length === 0 && spec.containers === undefined)
+      throw refused('a service needs a command or an image', 'Give a command after --, or --image.');
     if (spec.health !== undefined && spec.port === undefined)
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
-    if (Buffer.byteLength(JSON.stringify(spec)) > LIMITS.specBytesMax)
-      throw refused(`the definition is larger than ${String(LIMITS.specBytesMax)} bytes`, 'Copy long scripts to the nodes with `robonet file put`.');
+    if (Buffer.byteLength(JSON.stringify(spec)) > bytesMax)
+      throw refused(`the definition is larger than ${String(bytesMax)} bytes`, 'Copy long scripts to the nodes with `robonet file put`.');
     if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
       throw refused(`a mesh has at most ${String(LIMITS.servicesMax)} services`, 'Remove one with `robonet service stop`.');
     const terms = parseTerms(spec.needs);

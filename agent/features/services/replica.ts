@@ -1,6 +1,7 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { startPeriodOf } from './containers.ts';
 import type { ReplicaStatus } from './contract.ts';
 import { Health } from './health.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -26,6 +27,7 @@ export class Replica {
   readonly #host: Host;
   #isWanted = true;
   #health: Health;
+  #containers: ProcessState['containers'];
   /** The values that the running process got, for its health command. */
   #secrets: Record<string, string> | undefined;
   #usage: { readonly at: number; readonly cpuSeconds: number; readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'> } | undefined;
@@ -33,12 +35,18 @@ export class Replica {
   constructor(assignment: Assignment, host: Host) {
     this.assignment = assignment;
     this.#host = host;
-    this.#health = new Health(assignment.spec.startPeriodMs);
+    this.#health = new Health(startPeriodOf(assignment.spec));
     this.loop = new Loop(() => this.#step(), host.signal);
   }
 
   get status(): ReplicaStatus {
-    return { version: this.assignment.version, ...this.#health.status, ...this.#usage?.figures, ...(this.#isWanted ? {} : { state: 'stopping' }) };
+    return {
+      version: this.assignment.version,
+      ...this.#health.status,
+      ...this.#usage?.figures,
+      ...(this.#containers && { containers: this.#containers }),
+      ...(this.#isWanted ? {} : { state: 'stopping' }),
+    };
   }
 
   /** Undefined stops it. */
@@ -47,7 +55,7 @@ export class Replica {
     this.assignment = next ?? this.assignment;
     if (isSame) return;
     this.#isWanted = next !== undefined;
-    this.#health = new Health(this.assignment.spec.startPeriodMs);
+    this.#health = new Health(startPeriodOf(this.assignment.spec));
     this.loop.wake();
   }
 
@@ -66,14 +74,20 @@ export class Replica {
     const { name, version, spec } = assignment;
     const running = await supervisor.inspect(name);
     this.#measure(running?.usage);
+    this.#containers = running?.containers;
     if (running?.version === version) {
-      const failure = running.pid === 0 ? null : await probe(assignment, supervisor, async () => (this.#secrets ??= await this.#host.readSecrets(assignment)));
-      if (!health.observe(running, failure, performance.now())) return intervalOf(health, spec.healthCommand !== undefined);
+      const failure =
+        running.pid === 0
+          ? null
+          : (running.unready ?? (await probe(assignment, supervisor, async () => (this.#secrets ??= await this.#host.readSecrets(assignment)))));
+      if (!health.observe(running, failure, performance.now())) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
       await supervisor.stop(name);
       return health.backoffMs;
     }
     this.#host.admit(assignment);
     const secrets = await this.#host.readSecrets(assignment);
+    await supervisor.prepare(assignment);
+    if (health !== this.#health) return 0;
     if (running !== undefined) await supervisor.stop(name);
     const volumes = await this.#host.attachVolumes(assignment);
     if (health !== this.#health) return 0;

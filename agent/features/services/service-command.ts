@@ -8,9 +8,12 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { MAIN_CONTAINER } from './containers.ts';
 import type { ServiceView } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { portsOf } from './versions.ts';
 
+const PORTS_SHOWN = 4;
 const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'].map((heading) => ({ heading }));
 
 export async function listServices(invocation: Invocation, { output, signal }: VerbContext): Promise<number> {
@@ -31,7 +34,7 @@ function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): strin
   const healthy = `${String(replicas.filter(({ state }) => state === 'healthy').length)}/${String(spec.replicas)}`;
   const rows = replicas.map(({ node, version: running, restarts, state, detail }) => [
     node,
-    String(spec.port ?? '-'),
+    portsOf(spec).slice(0, PORTS_SHOWN).join() || '-',
     running.slice(0, 7) + (running === version ? '' : ' (old)'),
     String(restarts),
     detail === null ? state : `${state}: ${detail}`,
@@ -47,7 +50,12 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
   for await (const line of clientFor(invocation).stream('services.logs', query, { signal })) {
     output.document('service-log', line);
     if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
-    else output.line(printable(`${formatTimestamp(line.at)} ${line.node} | ${line.text}`));
+    else
+      output.line(
+        printable(
+          `${formatTimestamp(line.at)} ${line.node}${(line.container ?? MAIN_CONTAINER) === MAIN_CONTAINER ? '' : ` ${line.container ?? ''}`} | ${line.text}`,
+        ),
+      );
     isComplete &&= !line.isError;
     await output.drained(signal);
   }

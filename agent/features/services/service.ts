@@ -1,11 +1,13 @@
 /** The services feature inside the running agent. */
 import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { revertNode, watchChanges } from './changes.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
+import { errors } from './errors.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { execInContainer, imagesInUse, preloadImages, restartContainer } from './local-containers.ts';
 import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
@@ -28,7 +30,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const volumes = new VolumeLink(platform, records);
   const nodes = new Nodes(platform, records, secrets, volumes);
   const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records), volumes };
-  const supervisor = supervisorOf(platform.workloads);
+  const supervisor = supervisorOf(platform);
   const registry = new Registry(parts);
   const scheduler = new Scheduler(parts);
   const problems = new Problems(parts);
@@ -47,6 +49,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const subscriptions = [store.onChange('', onChange), members.onChange(onChange), watchChanges(parts)];
   health.every("following this node's services", LIMITS.checkMs, () => local.sync());
   health.every('looking for data in service folders', LIMITS.folderScanMsMin, () => folders.publish(local.report()).catch(ignoreLostQuorum));
+  health.every('loading images for failover', LIMITS.preloadMs, () => preloadImages(parts));
   void health.loop("resuming this node's services").run(() => local.resume());
 
   /** What the node last published stands in if it does not respond. */
@@ -55,8 +58,24 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     if (!nodes.isOnline(node)) return records.foldersOn(node);
     return platform.rpc.call(node, 'services.folders', {}, { timeoutMs: LIMITS.responseMsMax }).catch(() => records.foldersOn(node));
   };
+  const hostsOf = (name: string): readonly [string, ...string[]] => {
+    records.find(name);
+    const [first, ...others] = records.placementOf(name).replicas.flatMap(({ node }) => (nodes.isOnline(node) ? [node] : []));
+    if (first === undefined) throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, { effect: 'Nothing was changed.' });
+    return [first, ...others];
+  };
   return {
     api: {
+      'services.images': () => imagesInUse(parts),
+      'services.exec': ({ node, input, ...command }, { principal, body, signal }) =>
+        platform
+          .as(principal)
+          .streams.open(node ?? hostsOf(command.name)[0], 'services.exec-here', command, { signal, upload: input === undefined ? body : [Buffer.from(input)] }),
+      'services.restart-container': async (target, { principal, signal }) => {
+        for (const node of hostsOf(target.name))
+          await platform.as(principal).rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
+        return null;
+      },
       'services.apply': (input, { principal }) => registry.apply(input, principal),
       'services.restart': ({ name }, { principal }) => registry.edit(name, principal, ({ value, revision }) => ({ ...value.spec, generation: revision })),
       'services.scale': ({ name, replicas }, { principal }) => registry.edit(name, principal, ({ value }) => ({ ...value.spec, replicas: Number(replicas) })),
@@ -74,10 +93,15 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         yield* readLogs(platform.as(principal).streams, query, sources, signal);
       },
     },
-    rpc: { 'services.report': () => local.report(), 'services.folders': async () => [...(await folders.list())] },
+    rpc: {
+      'services.restart-here': (target, { principal }) => restartContainer(parts, target, principal),
+      'services.report': () => local.report(),
+      'services.folders': async () => [...(await folders.list())],
+    },
     streams: {
-      async *'services.tail'({ name, lines, after }) {
-        yield* await local.logs(name, lines, after);
+      'services.exec-here': (command, { principal, upload, signal }) => execInContainer(parts, command, principal, upload, signal),
+      async *'services.tail'({ name, lines, after, container }) {
+        yield* await local.logs(name, lines, after, container);
       },
     },
     drain: async (node) => holdingsOn(parts, node, await foldersOn(node)),

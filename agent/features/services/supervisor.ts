@@ -1,6 +1,9 @@
 /** Runs assigned replicas on `platform.workloads`. */
+import type { ContainerGroup } from '#agent/platform/containers.ts';
+import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes, CommandResult, OutputLine, ProcessState as WorkloadState, ServiceWorkload, Workloads } from '#agent/platform/workloads.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { prepareGroup } from './local-containers.ts';
 import type { Assignment } from './records.ts';
 
 export type ProcessState = WorkloadState;
@@ -8,14 +11,19 @@ export type CursorLine = OutputLine;
 type Secrets = Readonly<Record<string, string>>;
 
 export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'> {
+  /** Call it before `start`, while the earlier version still runs. */
+  prepare(assignment: Assignment): Promise<void>;
   start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes): Promise<void>;
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
 
-export function supervisorOf({ services }: Workloads): Supervisor {
+export function supervisorOf(platform: Platform): Supervisor {
+  const { services } = platform.workloads;
+  const groups = new WeakMap<Assignment, ContainerGroup>();
   return {
     ...services,
-    start: (assignment, secrets, volumes) => services.start({ ...workloadOf(assignment, secrets), volumes }),
+    prepare: async (assignment) => void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
+    start: (assignment, secrets, volumes) => services.start({ ...workloadOf(assignment, secrets), volumes, group: groups.get(assignment) }),
     exec: (assignment, secrets, command, timeoutMs) => services.exec(workloadOf(assignment, secrets), command, timeoutMs),
   };
 }

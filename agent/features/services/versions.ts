@@ -1,5 +1,6 @@
 /** Identifies and compares service definitions. Pure. */
 import { createHash } from 'node:crypto';
+import { containerGrants, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { serviceSpec, type ServiceSpec } from './contract.ts';
@@ -13,8 +14,9 @@ const LABELS: Readonly<Record<string, readonly [label: string, format?: (value: 
 };
 
 /** The host ports that a replica occupies. */
-export function portsOf({ port }: ServiceSpec): readonly number[] {
-  return port === undefined ? [] : [port];
+export function portsOf({ port, containers }: ServiceSpec): readonly string[] {
+  const published = publishedPorts(containers).map((each) => `${String(each.port)}${each.protocol === 'udp' ? '/udp' : ''}`);
+  return [...new Set([...(port === undefined ? [] : [String(port)]), ...published])];
 }
 
 /** Whether it needs approval. */
@@ -29,8 +31,10 @@ export function withdraws(next: ServiceSpec, earlier: ServiceSpec): boolean {
   return !keepsNodes || ![earlier.needs, ''].includes(next.needs) || privilegesOf(earlier).some((privilege) => !kept.includes(privilege));
 }
 
-function privilegesOf({ grant, secrets }: ServiceSpec): readonly string[] {
-  return Object.entries({ ...grant, secret: Object.values(secrets) }).flatMap(([kind, values]) => [values ?? []].flat().map((value) => `${kind} ${value}`));
+function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly string[] {
+  return Object.entries({ ...grant, container: containerGrants(containers), secret: Object.values(secrets) }).flatMap(([kind, values]) =>
+    [values ?? []].flat().map((value) => `${kind} ${value}`),
+  );
 }
 
 /** Scaling keeps the version, and so restarts nothing. */
@@ -42,15 +46,30 @@ export function versionOf(spec: ServiceSpec): string {
 }
 
 export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
-  const show = (value: unknown): string => canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
   return Object.keys(serviceSpec.shape)
     .filter((field) => show(before[field]) !== show(after[field]))
-    .map((field) => {
+    .flatMap((field) => {
+      if (field === 'containers') return containerDiff(before[field] as Fields | undefined, after[field] as Fields | undefined);
       if (field === 'generation') return 'restart: all replicas';
       const [label, format] = LABELS[field] ?? [field, undefined];
       const text = (value: unknown): string => (typeof value === 'number' && format !== undefined ? format(value) : show(value));
       return `${label}: ${text(before[field])} -> ${text(after[field])}`;
     });
+}
+
+type Fields = Readonly<Record<string, Readonly<Record<string, unknown>> | undefined>>;
+
+function containerDiff(before: Fields = {}, after: Fields = {}): string[] {
+  return Object.keys({ ...before, ...after }).flatMap((name) => {
+    const [from, to] = [before[name], after[name]];
+    if (from === undefined || to === undefined) return `container ${name}: ${show(from?.['image'])} -> ${show(to?.['image'])}`;
+    const changed = Object.keys({ ...from, ...to }).filter((field) => show(from[field]) !== show(to[field]));
+    return changed.map((field) => `container ${name}, ${field}: ${show(from[field])} -> ${show(to[field])}`.replace(/(sha256:\w{12})\w{52}/g, '$1'));
+  });
+}
+
+function show(value: unknown): string {
+  return canonical(value ?? '').replace(/^(?:""|\[\]|\{\})$/, '(none)');
 }
 
 function canonical(value: unknown): string {

@@ -67,6 +67,11 @@ export const commands: readonly CommandGroup[] = [
               text: 'copy this stored object into its working directory; nodes that hold it are preferred (repeatable)',
               repeatable: true,
             },
+            {
+              flags: '--image <image>',
+              text: 'run it in this container image, instead of its entry point',
+              conflicts: ['skill', 'user', 'device', 'write', 'workdir', 'secret'],
+            },
             { flags: '--script <path>', text: 'run this local script with the interpreter on its first line (default: sh)' },
             { flags: '--skill <name>', text: 'run a skill of a plugin, or one from the setting `skills`', conflicts: ['script'] },
             { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const tasks: Feature = {
   name: 'tasks',
-  requires: ['approvals', 'members', 'objects', 'secrets', 'status'],
+  requires: ['approvals', 'images', 'members', 'objects', 'secrets', 'status'],
   exports: ['result-files.ts', 'transcript.ts', 'execution.ts', 'limits.ts', 'peers.ts', 'run-all-command.ts', 'site-command.ts', 'task-input.ts', 'task.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),

@@ -1,6 +1,7 @@
 /** What a command that is to be run may consist of; checked where a person gives it, and again by the node that runs it. */
 import * as z from 'zod';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 
 const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'contains a zero byte' });
@@ -19,6 +20,7 @@ export const commandWords = z
 export const orderFields = {
   command: commandWords,
   isSkill: z.boolean().optional(),
+  image: imageReference.optional(),
   environment: z
     .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), plainText.max(LIMITS.variableCharactersMax))
     .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'has too many variables' }),

@@ -9,6 +9,7 @@ import type { Share } from '#agent/features/tasks/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { endNow, exitOf, replay, waitWords } from '#agent/features/tasks/replay.ts';
 import { filesAt, given, interpreterOf, sendInput } from '#agent/features/tasks/task-input.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -39,7 +40,9 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
     throw new Fault('RN-CLI-001', 'no command given: use `robonet run -- COMMAND` or --script FILE');
   const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
+  const { needs: imageNeeds = [], ...inImage } = await imageFields(client, invocation, context);
   const order = {
+    ...inImage,
     command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
     ...(skill === undefined ? {} : { command: [skill, ...invocation.arguments], isSkill: true }),
     environment: variablesOf(invocation, 'env'),
@@ -50,7 +53,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     ...(invocation.texts('output').length === 0 ? {} : { outputs: invocation.texts('output') }),
     ...(invocation.texts('fromStore').length === 0 ? {} : { fromStore: invocation.texts('fromStore').map((name) => ({ name })) }),
     ...(invocation.text('toStore') === undefined ? {} : { toStore: invocation.text('toStore')?.replace(/\/?$/, '/') }),
-    needs: [...invocation.texts('needs'), ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
+    needs: [...invocation.texts('needs'), ...imageNeeds, ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
   };
   const on = invocation.texts('on');
   const prefers = invocation.texts('prefer').join(',');
@@ -108,6 +111,14 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     return EXIT.ok;
   }
   return watched(client, answer, task, context, invocation);
+}
+
+async function imageFields(client: AgentClient, invocation: Invocation, context: VerbContext): Promise<{ image?: string; needs?: readonly string[] }> {
+  const image = invocation.text('image');
+  if (image === undefined) return {};
+  const { pullImage } = await import('#agent/features/images/pull-progress.ts');
+  const { digest, architectures } = await pullImage(client, image, context, { dryRun: invocation.flag('dryRun') });
+  return { image: `${image.replace(/@.*/, '')}@${digest}`, needs: [CONTAINERS_SKILL, ...(architectures.length === 1 ? [`arch=${architectures.join()}`] : [])] };
 }
 
 async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, invocation: Invocation): Promise<number> {

@@ -29,7 +29,7 @@ export function start(platform: Platform): Service<'tasks'> {
       spans: platform.spans,
       folder,
       storage: platform,
-      launcher: () => platform.workloads.launcher(),
+      launcher: async () => (await import('./in-image.ts')).withImages(await platform.workloads.launcher(), platform),
       onOrder: ({ proof }, from) => platform.activity.record(from, 'tasks', accountedTo(platform.authority.ofPeer(from, proof))),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,

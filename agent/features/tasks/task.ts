@@ -16,6 +16,8 @@ export interface TaskOrder {
   readonly command: readonly string[];
   /** The first word is no program, but the name of a skill that the node has registered. */
   readonly isSkill?: boolean | undefined;
+  /** The container image in which it runs. */
+  readonly image?: string | undefined;
   readonly environment: Readonly<Record<string, string>>;
   readonly timeoutMs: Millis;
   /** Null for the node's own measure. */

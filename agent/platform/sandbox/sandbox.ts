@@ -16,6 +16,8 @@ export interface SandboxCommand {
   readonly files?: readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[] | undefined;
   /** The caller has checked that it is approved. */
   readonly grant?: Grant | undefined;
+  /** Runs it in this loaded image, without a grant or secrets. `needsFolder` gives it an empty working directory. */
+  readonly container?: { readonly digest: string; readonly needsFolder: boolean } | undefined;
   /** Approved environment variables that must not appear in any argument list. */
   readonly secrets?: Readonly<Record<string, string>> | undefined;
 }

@@ -1,10 +1,9 @@
 /** Turns a container into arguments of `podman run`. Pure. Values are joined to their options, so that none is read as an option. */
 import { isIPv6 } from 'node:net';
 import { SECOND } from '#core/time/time.ts';
-import type { HealthCheck, LoadedImage } from '../containers.ts';
+import { type HealthCheck, type LoadedImage, localImage } from '../containers.ts';
 import type { ContainerSpec, ContainerValue } from './container-spec.ts';
 
-export const IMAGE_REPOSITORY = 'localhost/robonet';
 /** Docker's defaults. */
 const CHECK = { intervalMs: 30 * SECOND, timeoutMs: 30 * SECOND, startPeriodMs: 0, retries: 3 };
 
@@ -19,13 +18,12 @@ export const RUN_OPTIONS = [
   '--http-proxy=false',
 ];
 
-export const localImage = (digest: string): string => `${IMAGE_REPOSITORY}:${digest.slice('sha256:'.length)}`;
 /** A service's name has no dot. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
 export const networkName = (service: string): string => `robonet-${service}`;
 export const quoted = (words: readonly string[]): string => words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
 
-export type Resolve = (value: ContainerValue) => string;
+type Resolve = (value: ContainerValue) => string;
 
 export function resolverOf(secrets: Readonly<Record<string, string>>): Resolve {
   return (value) => {
@@ -55,7 +53,7 @@ export function healthCheckOf({ healthCheck: own = {} }: ContainerSpec, { health
   return { command, intervalMs: setting('intervalMs'), timeoutMs: setting('timeoutMs'), startPeriodMs: setting('startPeriodMs'), retries: setting('retries') };
 }
 
-export interface Placement {
+interface Placement {
   readonly service: string;
   readonly name: string;
   /** Names that lead to the node. */

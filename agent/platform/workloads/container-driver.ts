@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { ContainerEngine, ContainerGroup, ContainerStatus } from '../containers.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
-import { systemdRun } from '../sandbox/systemd-run.ts';
+import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, Driver, ProcessState, ServiceWorkload } from '../workloads.ts';
 import { podmanName } from './container-arguments.ts';
-import { containerUnit, type Plan, portLabels, serviceFiles } from './container-files.ts';
+import { bindTo, containerUnit, type Plan, portLabels, serviceFiles } from './container-files.ts';
 import { execInContainer, installPodman, loadedImages, loadImage, runAsRoot, unloadImage } from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
@@ -58,7 +58,7 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       chmodSync(target, content === null ? mode | 0o700 : mode);
     }
     const script = ['/bin/sh', join(folder, 'start')];
-    const properties = ['RemainAfterExit=yes', `ExecStopPost=${script.join(' ')} down`];
+    const properties = ['RemainAfterExit=yes', `ExecStopPost=${script.join(' ')} down`, ...bindTo(spec.volumes?.fence)];
     await run(
       systemdRun({ name: unitOf(spec.name), description: DESCRIPTION_PREFIX + spec.version, mode: 'supervised', properties, command: [...script, 'up'] }),
     );
@@ -115,7 +115,9 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     return Promise.resolve(true);
   }
 
-  takenPorts(service: string, wanted: ContainerGroup): readonly string[] {
+  async takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]> {
+    // The ports of a service that so far ran without containers are not known.
+    if (!existsSync(join(this.#root, service)) && (await listUnits(unitOf(service))).length > 0) return [];
     const own = this.#planOf(service).ports;
     const taken = Object.entries(WAITING).flatMap(([protocol, state]) => {
       const table = [protocol, `${protocol}6`].map((name) => (existsSync(`/proc/net/${name}`) ? readFileSync(`/proc/net/${name}`, 'latin1') : '')).join('');

@@ -2,10 +2,10 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { SECOND } from '#core/time/time.ts';
-import type { BundledFile, ContainerGroup, HealthCheck } from '../containers.ts';
+import { type BundledFile, type ContainerGroup, type HealthCheck, localImage } from '../containers.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import type { ServiceWorkload } from '../workloads.ts';
-import { containerArguments, healthCheckOf, localImage, networkName, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
+import { containerArguments, healthCheckOf, networkName, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
 import { type ContainerMount, publishedPorts, startOrder } from './container-spec.ts';
 import { CONTAINER_DATA, unitOf } from './systemd-driver.ts';
 
@@ -14,13 +14,15 @@ const LINE_BYTES_MAX = 60_000;
 
 export const containerUnit = (service: string, container: string): string => `robonet-container-${service}.${container}.service`;
 
+export const bindTo = (unit: string | undefined): readonly string[] => (unit === undefined ? [] : [`BindsTo=${unit}`, `After=${unit}`]);
+
 /** What a later agent needs to know of a running service. */
 export interface Plan {
   readonly containers: readonly { readonly name: string; readonly check?: Omit<HealthCheck, 'command'> | undefined }[];
   readonly ports: readonly string[];
 }
 
-export interface Host {
+interface Host {
   /** The service's folder under /run. */
   readonly folder: string;
   readonly hasMemoryController: boolean;
@@ -137,7 +139,8 @@ function containerFiles(service: ServiceWorkload, { name, spec, image, check }: 
       mode: 'supervised',
       properties: [
         ...['Type=notify', 'NotifyAccess=all', 'KillMode=mixed', 'Delegate=yes', 'CPUAccounting=yes', 'TimeoutStartSec=10min', 'OOMPolicy=continue'],
-        ...[`BindsTo=${unitOf(service.name)}`, `After=${unitOf(service.name)}`],
+        ...bindTo(unitOf(service.name)),
+        ...bindTo(service.volumes?.fence),
         ...[`Restart=${spec.restart ?? 'always'}`, `RestartSec=${String(service.restartMs)}ms`],
         ...(spec.restartsMax === undefined ? ['StartLimitIntervalSec=0'] : ['StartLimitIntervalSec=1y', `StartLimitBurst=${String(spec.restartsMax + 1)}`]),
         ...[`ExecStop=${script.join(' ')} stop`, `ExecStopPost=${script.join(' ')} exited`, `TimeoutStopSec=${String(stopMs + 20 * SECOND)}ms`],
@@ -195,7 +198,7 @@ function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [] }, image
       `--volume=${source}:${mount.target}:${[mount.type === 'text' || ('readOnly' in mount && mount.readOnly === true) ? 'ro' : 'rw', ...options].join()}`;
     switch (mount.type) {
       case 'volume': {
-        const given = service.volumes !== undefined && Object.hasOwn(service.volumes, mount.source) ? service.volumes[mount.source] : undefined;
+        const given = new Map(Object.entries(service.volumes?.paths ?? {})).get(mount.source);
         const source = given ?? join(CONTAINER_DATA, service.name, mount.source);
         const path = quoted([source]);
         const steps = [

@@ -18,6 +18,7 @@ const path = z
   .overwrite((given) => given.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
   .regex(/^(?:\/|(?:\/(?!\.{1,2}(?:\/|$))[^/:,\p{Cc}]+)+)$/u, { error: 'expected an absolute path without "..", ":" or ","' });
 
+export const containerPath = path;
 export const containerName = z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, { error: 'expected at most 63 letters, digits, dots, dashes and underscores' });
 export const digestSchema = z.string().regex(/^sha256:[0-9a-f]{64}$/, { error: 'expected sha256: and 64 hexadecimal digits' });
 export const imageReference = z.string().regex(/^[\w[][\w.:/@[\]-]{0,299}$/, { error: 'expected an image such as nginx:1.27 or ghcr.io/owner/app:2' });
@@ -30,7 +31,7 @@ const readOnly = z.boolean().optional();
 const mount = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('volume'),
-    source: containerName,
+    source: z.string().regex(/^[A-Za-z0-9][\w.-]{0,63}$/, { error: 'expected the name of a volume' }),
     target: path,
     readOnly,
     noCopy: z.boolean().optional().describe("do not fill an empty volume with the image's files"),

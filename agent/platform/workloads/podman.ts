@@ -1,15 +1,14 @@
 /** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so each call is a unit. */
 import { hash, randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { IMAGE_REPOSITORY, localImage } from '../containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
-import { IMAGE_REPOSITORY, localImage, RUN_OPTIONS } from './container-arguments.ts';
+import { RUN_OPTIONS } from './container-arguments.ts';
 
 const PACKAGES = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'nftables'];
 const INSTALL = `export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
@@ -50,19 +49,13 @@ export function execInContainer(container: string, command: readonly string[]): 
 }
 
 /** A task in a container of its own. Files arrive through the image's shell, in an empty working directory. */
-export function taskInContainer(task: SandboxCommand, digest: string, needsFolder: boolean, runDirectory: string): Confined {
-  if (task.grant !== undefined && Object.keys(task.grant).length > 0) throw new Error('a task with an image takes no grant but secrets');
+export function taskInContainer(task: SandboxCommand, { digest, needsFolder }: NonNullable<SandboxCommand['container']>): Confined {
   const id = `robonet-task-${hash('sha256', task.id).slice(0, 16)}`;
-  const secrets = Object.entries(task.secrets ?? {});
-  if (secrets.some(([, value]) => /[\r\n]/.test(value))) throw new Error('a task with an image takes no secret with a line break');
-  const environmentFile = join(runDirectory, `${id}.env`);
-  writeFileSync(environmentFile, secrets.map(([name, value]) => `${name}=${value}\n`).join(''), { mode: 0o600 });
   const command = [
     ...['podman', 'run', ...RUN_OPTIONS, `--name=${id}`, '--interactive', '--init', '--log-driver=none', '--sdnotify=ignore', '--entrypoint='],
     ...(systemdHasController('memory') ? [`--memory=${String(memoryOf(task))}`] : []),
     `--pids-limit=${String(SANDBOX_LIMITS.processesMax)}`,
     ...(needsFolder ? ['--mount=type=tmpfs,destination=/robonet,exec,tmpfs-mode=1777', '--workdir=/robonet'] : []),
-    `--env-file=${environmentFile}`,
     ...Object.entries(task.environment).map(([name, value]) => `--env=${name}=${value}`),
     ...['--', localImage(digest), ...(needsFolder ? wordsOf(task) : task.command)],
   ];
@@ -71,5 +64,5 @@ export function taskInContainer(task: SandboxCommand, digest: string, needsFolde
     `RuntimeMaxSec=${String(task.timeoutMs + SANDBOX_LIMITS.graceMs + 5 * SECOND)}ms`,
     `ExecStopPost=/bin/sh -c "podman rm --force --ignore --time=0 ${id} >/dev/null 2>&1"`,
   ];
-  return attachedUnit({ name: `${id}.service`, description: 'a command of the mesh', properties, command }, environmentFile);
+  return attachedUnit({ name: `${id}.service`, description: 'a command of the mesh', properties, command }, undefined);
 }

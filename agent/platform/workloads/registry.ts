@@ -6,6 +6,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Spawned } from '../sandbox/execution.ts';
 import { type Confinement, confinementHere, openSandbox } from '../sandbox/this-machine.ts';
 import type { Driver, Holding, Launch, StrictLaunch, WorkloadIdentity, Workloads } from '../workloads.ts';
+import type { ContainerDriver } from './container-driver.ts';
 import { holdingsOf } from './holdings.ts';
 
 const SYSTEMD_HOMES = '/var/lib/robonet-services';
@@ -29,20 +30,21 @@ export class WorkloadRegistry implements Workloads {
   #confinement: Confinement | undefined;
   #launcher: Promise<Launch> | undefined;
   #driver: Promise<Driver> | undefined;
+  #containers: Promise<ContainerDriver> | undefined;
 
   readonly services: Workloads['services'] = {
     start: async (spec) => {
-      await (await this.#loadDriver()).start(spec);
+      await (await (spec.group === undefined ? this.#loadDriver() : this.containers())).start(spec);
       this.#supervised.add(spec.name);
       this.#principals.set(spec.name, spec.principal);
     },
     inspect: async (name) => {
-      const state = await (await this.#loadDriver()).inspect(name);
+      const state = await (await this.#driverOf(name)).inspect(name);
       this.#supervised[state === undefined ? 'delete' : 'add'](name);
       return state;
     },
     stop: async (name) => {
-      await (await this.#loadDriver()).stop(name);
+      await (await this.#driverOf(name)).stop(name);
       this.#supervised.delete(name);
       this.#principals.delete(name);
     },
@@ -55,8 +57,8 @@ export class WorkloadRegistry implements Workloads {
       return names;
     },
     logs: async (...query) => (await this.#loadDriver()).logs(...query),
-    exec: async (...command) => (await this.#loadDriver()).exec(...command),
-    ownsPort: async (name, port) => (await this.#loadDriver()).ownsPort(name, port),
+    exec: async (spec, ...command) => (await this.#driverOf(spec.name)).exec(spec, ...command),
+    ownsPort: async (name, port) => (await this.#driverOf(name)).ownsPort(name, port),
     folders: async () => (await this.#loadDriver()).folders(),
     close: async () => (await this.#driver)?.close(),
     homeOf: (name) => join(this.#homes(), name),
@@ -74,8 +76,12 @@ export class WorkloadRegistry implements Workloads {
 
   launcher(): Promise<Launch> {
     const open = async (): Promise<Launch> => {
-      const [sandbox, { spawnConfined }] = await Promise.all([openSandbox(this.#host.runDirectory), import('../sandbox/execution.ts')]);
-      return (spec) => this.#listed(spec, spawnConfined(sandbox(spec), spec.hasInput));
+      const [sandbox, { spawnConfined }, { taskInContainer }] = await Promise.all([
+        openSandbox(this.#host.runDirectory),
+        import('../sandbox/execution.ts'),
+        import('./podman.ts'),
+      ]);
+      return (spec) => this.#listed(spec, spawnConfined(spec.container === undefined ? sandbox(spec) : taskInContainer(spec, spec.container), spec.hasInput));
     };
     return (this.#launcher ??= open().catch((error: unknown) => {
       this.#launcher = undefined; // what is missing may be installed by the next time
@@ -95,6 +101,10 @@ export class WorkloadRegistry implements Workloads {
       const confined = sandbox(spec);
       return { ...this.#listed(spec, spawnConfined(confined, true)), limitCpu: (percent) => confined.limitCpu(percent) };
     };
+  }
+
+  containers(): Promise<ContainerDriver> {
+    return (this.#containers ??= import('./container-driver.ts').then(({ ContainerDriver }) => new ContainerDriver(this.#containerFolders())));
   }
 
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result> {
@@ -146,6 +156,14 @@ export class WorkloadRegistry implements Workloads {
 
   #homes(): string {
     return this.#usesSystemd() ? SYSTEMD_HOMES : `${this.#host.stateDirectory}-services`;
+  }
+
+  #containerFolders(): string {
+    return join(this.#host.runDirectory, 'containers');
+  }
+
+  #driverOf(name: string): Promise<Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'stop'>> {
+    return existsSync(join(this.#containerFolders(), name)) ? this.containers() : this.#loadDriver();
   }
 
   #loadDriver(): Promise<Driver> {

@@ -11,16 +11,19 @@ import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { sandboxedUnit, writePasswd } from '../sandbox/systemd-unit.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, DataFolder, Driver, OutputLine, ProcessState, ServiceWorkload } from '../workloads.ts';
+import { podmanName } from './container-arguments.ts';
 import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { readProc, residentBytes } from './processes.ts';
 
 /** Earlier and later agents find units, versions and folders by these. */
 const UNIT_PREFIX = 'robonet-service-';
-const DESCRIPTION_PREFIX = 'roboNet service ';
+export const DESCRIPTION_PREFIX = 'roboNet service ';
 const STATE_FOLDER = 'robonet-services';
 const HOMES = `/var/lib/${STATE_FOLDER}`;
 /** Where systemd keeps the folders of dynamic users. `HOMES` links to them. */
 const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
+/** Only root can enter it, because containers write files as root. */
+export const CONTAINER_DATA = '/var/lib/robonet-containers';
 
 /** A dynamic user is chosen at the start, and is the owner of its runtime folder. Root keeps the owners that it finds. */
 const OWNER_SCRIPT = `owner=$(stat -Lc %u:%g "$1") || exit; shift
@@ -39,9 +42,10 @@ const journalEntry = z.object({
   __REALTIME_TIMESTAMP: z.string(),
   MESSAGE: z.union([z.string(), z.array(z.int())]).catch('(line too long)'),
   ROBONET_VERSION: z.string().optional().catch(undefined),
+  CONTAINER_NAME: z.string().optional().catch(undefined),
 });
 
-const unitOf = (name: string): string => `${UNIT_PREFIX}${name}.service`;
+export const unitOf = (name: string): string => `${UNIT_PREFIX}${name}.service`;
 
 /** The agent has given up the right to read other users' files. */
 const runAsRoot: RunAsRoot = (script, words) =>
@@ -107,10 +111,12 @@ export class SystemdDriver implements Driver {
     return (await listUnits(unitOf('*'))).map((unit) => unit.slice(UNIT_PREFIX.length, -'.service'.length));
   }
 
-  async logs(name: string, lines: number, after: string | undefined): Promise<readonly OutputLine[]> {
+  async logs(name: string, lines: number, after: string | undefined, container?: string): Promise<readonly OutputLine[]> {
     const range = [`--lines=${String(lines)}`, ...(after === undefined ? [] : [`--cursor=${after}`])];
-    const matches = [`_SYSTEMD_UNIT=${unitOf(name)}`, '+', `UNIT=${unitOf(name)}`, '_UID=0', ...CAUSES.map((id) => `MESSAGE_ID=${id}`)];
-    const text = await run(['journalctl', '--quiet', '--output=json', '--output-fields=MESSAGE,ROBONET_VERSION', ...range, ...matches]);
+    const own = [`_SYSTEMD_UNIT=${unitOf(name)}`, '+', `UNIT=${unitOf(name)}`, '_UID=0', ...CAUSES.map((id) => `MESSAGE_ID=${id}`)];
+    const ofContainers = [`CONTAINER_TAG=${unitOf(name)}`, '_UID=0'];
+    const matches = container === undefined ? [...own, '+', ...ofContainers] : [...ofContainers, `CONTAINER_NAME=${podmanName(name, container)}`];
+    const text = await run(['journalctl', '--quiet', '--output=json', '--output-fields=MESSAGE,ROBONET_VERSION,CONTAINER_NAME', ...range, ...matches]);
     return text
       .split('\n')
       .filter(Boolean)
@@ -142,7 +148,10 @@ export class SystemdDriver implements Driver {
   }
 
   async folders(): Promise<readonly DataFolder[]> {
-    return existsSync(HOMES) ? dataFolders(runAsRoot, HOMES, [PRIVATE_HOMES, HOMES]) : [];
+    return [
+      ...(existsSync(HOMES) ? await dataFolders(runAsRoot, HOMES, [PRIVATE_HOMES, HOMES]) : []),
+      ...(existsSync(CONTAINER_DATA) ? await dataFolders(runAsRoot, CONTAINER_DATA, [CONTAINER_DATA]) : []),
+    ];
   }
 
   close(): Promise<void> {
@@ -215,12 +224,19 @@ function pidsOf(unit: Properties): readonly number[] {
 }
 
 function parseEntry(json: string): OutputLine {
-  const { __CURSOR: cursor, __REALTIME_TIMESTAMP: micros, MESSAGE: message, ROBONET_VERSION: version } = journalEntry.parse(JSON.parse(json));
+  const {
+    __CURSOR: cursor,
+    __REALTIME_TIMESTAMP: micros,
+    MESSAGE: message,
+    ROBONET_VERSION: version,
+    CONTAINER_NAME: name,
+  } = journalEntry.parse(JSON.parse(json));
   const text = typeof message === 'string' ? message : Buffer.from(message).toString();
-  return { cursor, at: Math.floor(Number(micros) / 1_000), text, ...(version !== undefined && { version }) };
+  const ofContainer = name !== undefined && { container: name.slice(name.indexOf('.') + 1), text: text.replace(/\r?\n$/, '') };
+  return { cursor, at: Math.floor(Number(micros) / 1_000), text, ...(version !== undefined && { version }), ...ofContainer };
 }
 
-async function run(command: readonly string[], { acceptedCode = 0, timeoutMs }: { acceptedCode?: number; timeoutMs?: number } = {}): Promise<string> {
+export async function run(command: readonly string[], { acceptedCode = 0, timeoutMs }: { acceptedCode?: number; timeoutMs?: number } = {}): Promise<string> {
   const { code, stdout, stderr } = await outputOf(command, timeoutMs);
   if (code !== 0 && code !== acceptedCode) throw new Error(`${command[0] ?? ''} failed: ${stderr.trim() || String(code)}`);
   return stdout;

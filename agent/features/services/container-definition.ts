@@ -1,0 +1,49 @@
+/** Completes and checks the containers of a definition before it is stored. */
+import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { effectiveContainers, secretValuesOf } from './containers.ts';
+import type { ServiceSpec } from './contract.ts';
+import { errors } from './errors.ts';
+import type { Parts } from './parts.ts';
+
+/** Pins each image to a digest, and a service with a host path or a device to its nodes. An image that was pinned before keeps its digest. */
+export async function withPins(parts: Parts, name: string, spec: ServiceSpec, before: ServiceSpec | undefined, dryRun: boolean): Promise<ServiceSpec> {
+  if (spec.containers === undefined) return spec;
+  check(spec);
+  const containers: Record<string, ContainerSpec> = {};
+  for (const [key, each] of Object.entries(spec.containers)) {
+    const earlier = before?.containers?.[key];
+    const kept = each.pin ?? (earlier?.image === each.image ? earlier.pin : undefined);
+    containers[key] = { ...each, pin: kept ?? (await (await parts.platform.use('images')).pin(each.image, dryRun)) };
+  }
+  const pinned = { ...spec, containers };
+  if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;
+  if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before))) return { ...pinned, on: before.on };
+  return { ...pinned, on: chooseNodes(parts, name, pinned) };
+}
+
+/** Where it runs now; otherwise this node if it can, since that is where the paths were typed. */
+function chooseNodes({ platform, records, nodes }: Parts, name: string, spec: ServiceSpec): readonly string[] {
+  const running = records.placementOf(name).replicas.map(({ node }) => node);
+  const fitting = platform.members
+    .online()
+    .filter((node) => nodes.obstacles(node, name, spec).length === 0)
+    .toSorted((a, b) => Number(b.self) - Number(a.self) || a.name.localeCompare(b.name));
+  const chosen = [...new Set([...running, ...fitting.map(({ aid }) => aid)])].slice(0, Math.max(1, spec.replicas));
+  if (chosen.length > 0) return chosen.sort();
+  const reasons = platform.members.list().map((node) => `${node.name}: ${nodes.obstacles(node, name, spec).join(', ')}`);
+  throw new Fault('RN-TASK-001', `no node can run ${name}. ${reasons.slice(0, 8).join('; ')}`);
+}
+
+function check(spec: ServiceSpec): void {
+  const refused = (text: string): Fault => new Fault(errors['RN-SERVICE-002'], text);
+  if (spec.command.length > 0) throw refused('a service has either a command or containers');
+  const unknown = secretValuesOf(spec).find(({ secret }) => !Object.hasOwn(spec.secrets, secret));
+  if (unknown !== undefined) throw refused(`a container refers to ${unknown.secret}, which is not among the service's secrets`);
+  try {
+    startOrder(spec.containers ?? {});
+  } catch (error) {
+    throw refused(messageOf(error));
+  }
+}

@@ -1,0 +1,63 @@
+/** What a definition means for its containers. Pure. */
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
+import { containerGrants, type Containers, type ContainerSpec, type ContainerValue, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import type { ServiceSpec } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+
+/** The name of the container that `--image` makes. */
+export const MAIN_CONTAINER = 'main';
+
+/** The references to secrets in any field of the containers. */
+export function secretValuesOf({ containers = {} }: ServiceSpec): readonly Exclude<ContainerValue, string>[] {
+  return Object.values(containers)
+    .flatMap(({ entrypoint = [], command = [], environment = {}, healthCheck, mounts = [] }) => [
+      ...[...entrypoint, ...command, ...Object.values(environment), ...(healthCheck?.command ?? [])],
+      ...mounts.flatMap((mount) => (mount.type === 'text' ? [mount.content] : [])),
+    ])
+    .filter((value) => typeof value !== 'string');
+}
+
+/** The service's variables, memory limit and grant apply to each container, and so do the secrets that none refers to. */
+export function effectiveContainers(spec: ServiceSpec): Containers {
+  const { containers = {}, env, secrets, memoryBytes, grant = {}, port } = spec;
+  const referred = secretValuesOf(spec).map(({ secret }) => secret);
+  const shared = Object.fromEntries(Object.keys(secrets).flatMap((secret) => (referred.includes(secret) ? [] : [[secret, { secret }]])));
+  const isPortMissing = port !== undefined && Object.keys(containers).length === 1 && !publishedPorts(containers).some((each) => each.port === port);
+  const effective = (own: ContainerSpec): ContainerSpec => ({
+    ...own,
+    environment: { ...env, ...shared, ...own.environment },
+    memoryBytes: own.memoryBytes ?? memoryBytes,
+    user: own.user ?? grant.user,
+    workdir: own.workdir ?? grant.workdir,
+    devices: [...(own.devices ?? []), ...(grant.devices ?? []).map((source) => ({ source }))],
+    mounts: [...(own.mounts ?? []), ...(grant.write ?? []).map((source) => ({ type: 'host', source, target: source }) as const)],
+    ports: [...(own.ports ?? []), ...(isPortMissing ? [{ host: port, container: port }] : [])],
+  });
+  return Object.fromEntries(Object.entries(containers).map(([name, own]) => [name, effective(own)]));
+}
+
+export function imagesOf({ containers = {} }: ServiceSpec): readonly string[] {
+  return [...new Set(Object.values(containers).flatMap(({ pin }) => pin?.digest ?? []))];
+}
+
+export function bundlesOf({ containers = {} }: ServiceSpec): readonly string[] {
+  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
+  return [...new Set(mounts.flatMap((mount) => (mount.type === 'files' ? mount.source : mount.type === 'volume' ? (mount.files ?? []) : [])))];
+}
+
+/** Containers start one after another, and their own checks may allow them more time. */
+export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): number {
+  const allowed = Object.values(containers ?? {}).reduce((sum, { healthCheck }) => sum + (healthCheck?.startPeriodMs ?? 0), LIMITS.containerStartPeriodMs);
+  return startPeriodMs ?? (containers === undefined ? LIMITS.startPeriodMs : allowed);
+}
+
+/** Its command, or its images. */
+export function describeProgram({ command, containers }: ServiceSpec): string {
+  const describe = ({ image, command: words = [] }: ContainerSpec): string =>
+    [image, ...words.map((word) => (typeof word === 'string' ? word : '***'))].join(' ');
+  return containers === undefined ? command.join(' ') : Object.values(containers).map(describe).join(', ');
+}
+
+export function describePrivileges({ grant, secrets, containers }: ServiceSpec): string {
+  return [...containerGrants(containers), describeGrant(grant, secrets)].filter(Boolean).join(', ');
+}

@@ -1,0 +1,114 @@
+/** What containers need on this node besides their supervisor: images, and commands from outside. */
+import { PassThrough } from 'node:stream';
+import { CONTAINERS_SKILL, type ContainerGroup } from '#agent/platform/containers.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { bundlesOf, effectiveContainers, imagesOf } from './containers.ts';
+import type { ExecOutput, ServiceSpec } from './contract.ts';
+import { errors } from './errors.ts';
+import type { Parts } from './parts.ts';
+import type { Assignment } from './records.ts';
+import { isPrivileged } from './versions.ts';
+
+/** Loads the images. Throws if the containers cannot start, so that the running version stays up. */
+export async function prepareGroup(platform: Platform, { name, spec }: Assignment): Promise<ContainerGroup> {
+  const [images, engine] = await Promise.all([platform.use('images'), platform.workloads.containers()]);
+  const loaded = await images.load(imagesOf(spec));
+  const containers = Object.entries(effectiveContainers(spec)).map(([key, each]) => {
+    const image = loaded.find(({ digest }) => digest === each.pin?.digest);
+    if (image === undefined) throw new Error(`the image of container ${key} has no digest`);
+    return [key, { spec: each, image }] as const;
+  });
+  const bundles = await Promise.all(bundlesOf(spec).map(async (digest) => [digest, await images.files(digest)] as const));
+  const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
+  const [taken] = await engine.takenPorts(name, group);
+  if (taken !== undefined) throw new Error(`another program listens on port ${taken}`);
+  return group;
+}
+
+/** Loads the images of the services that could move to this node, so that a failover does not wait for them. */
+export async function preloadImages({ platform, records, nodes }: Parts): Promise<void> {
+  const self = platform.members.self();
+  if (self.capabilities?.skills.includes(CONTAINERS_SKILL) !== true) return;
+  const specs = records
+    .all()
+    .flatMap(({ key, value: { spec } }) => (spec.containers !== undefined && spec.replicas > 0 && nodes.obstacles(self, key, spec).length === 0 ? [spec] : []));
+  if (specs.length === 0) return;
+  const images = await platform.use('images');
+  const failures: unknown[] = [];
+  for (const digest of specs.flatMap(imagesOf)) await images.preload(digest).catch((error: unknown) => failures.push(error));
+  for (const digest of specs.flatMap(bundlesOf)) await images.preloadFiles(digest).catch((error: unknown) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
+}
+
+/** For the images feature: what the definitions, the replicas and the histories refer to. */
+export async function imagesInUse({ records }: Parts): Promise<{ digest: string; user: string }[]> {
+  const [definitions, placements, histories] = await Promise.all([records.definitions.list(''), records.placements.list(''), records.histories.list('')]);
+  const uses = (user: string, specs: readonly (ServiceSpec | null | undefined)[]): { digest: string; user: string }[] =>
+    specs.flatMap((spec) => (spec == null ? [] : [...imagesOf(spec), ...bundlesOf(spec)])).map((digest) => ({ digest, user }));
+  return [
+    ...definitions.entries.flatMap(({ key, value }) => uses(key, [value.spec, value.previous])),
+    ...placements.entries.flatMap(({ key, value }) => uses(key, Object.values(value.versions))),
+    ...histories.entries.flatMap(({ key, value }) => (value.at(-1)?.spec === null ? uses(`${key} (stopped)`, [value.at(-2)?.spec]) : [])),
+  ];
+}
+
+interface Target {
+  readonly name: string;
+  readonly container?: string | undefined;
+}
+
+const refused = (error: unknown): Fault => new Fault(errors['RN-SERVICE-002'], messageOf(error), { next: 'Run `robonet service list`.' });
+
+export async function restartContainer({ platform: { workloads } }: Parts, { name, container }: Target, principal: Principal): Promise<null> {
+  if (principal.role === 'viewer') throw new Fault('RN-MESH-131', `${principal.name} may only view the mesh`);
+  await (await workloads.containers()).restart(name, container).catch((error: unknown) => Promise.reject(refused(error)));
+  return null;
+}
+
+export async function* execInContainer(
+  { platform: { workloads, members }, records }: Parts,
+  { name, container, command }: Target & { readonly command: readonly string[] },
+  principal: Principal,
+  input: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): AsyncGenerator<ExecOutput> {
+  // A command there has the grants and can read the secrets, which one node alone must not get.
+  const specs = [records.find(name).value.spec, ...Object.values(records.placementOf(name).versions)];
+  // The API has checked the role of a caller on this node.
+  const isAdmin = principal.role === 'admin' || principal.node === members.self().aid;
+  if (specs.some(isPrivileged) ? !isAdmin : principal.role === 'viewer')
+    throw new Fault('RN-MESH-131', `only an admin may run commands in ${name}`, {
+      next: 'Run it as an operator with the role admin, or on the node where it runs.',
+    });
+  const child = await workloads
+    .containers()
+    .then((engine) => engine.attach(name, container, command))
+    .catch((error: unknown) => Promise.reject(refused(error)));
+  const output = new PassThrough({ objectMode: true });
+  const copy = async (stream: 'stdout' | 'stderr'): Promise<void> => {
+    for await (const chunk of child[stream] as AsyncIterable<Buffer>)
+      await new Promise((resolve) => output.write({ stream, data: chunk.toString('base64') }, resolve));
+  };
+  const feed = async (): Promise<void> => {
+    for await (const chunk of input) await new Promise((resolve) => child.stdin?.write(chunk, resolve));
+    child.stdin?.end();
+  };
+  const stop = (): void => child.stop();
+  signal.addEventListener('abort', stop);
+  // Partial input must not look complete.
+  feed().catch(stop);
+  Promise.all([child.exited, copy('stdout'), copy('stderr')]).then(
+    ([code]) => output.end({ code: code ?? 1 }),
+    (error: Error) => output.destroy(error),
+  );
+  try {
+    yield* output as AsyncIterable<ExecOutput>;
+  } finally {
+    stop();
+    child.stdout.destroy();
+    child.stderr.destroy();
+  }
+}
