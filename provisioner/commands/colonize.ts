@@ -39,6 +39,7 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
   const common: Omit<ColonizeOptions, 'sponsor' | 'found'> = {
     images,
     escrow,
+    podman: invocation.flag('podman'),
     dryRun,
     upgrader: rollingUpgrader(async (question) => invocation.flag('upgrade') || (!dryRun && (await bench.asker.confirm(question))), dryRun),
     report: (host, news) => screen.news(host, news),

@@ -76,6 +76,7 @@ export const runOptions: readonly OptionSpec[] = [
   viaOption,
   { flags: '--found <name>', text: 'create a mesh with this name on the first host' },
   { flags: '--no-escrow', text: "leave each host's next key on the host (default: move it here; see `provision escrow list`)" },
+  { flags: '--podman', text: 'also install Podman, so that the hosts can run containers', conflicts: ['undo', 'watch'] },
   agentsOption,
   { flags: '--parallel <count>', text: `hosts at a time (default 10, at most ${parallelMax})`, parse: parseParallel },
   { flags: '-y, --yes', text: 'do not prompt; with --scan, select every candidate' },

@@ -1,4 +1,6 @@
 /** Checking the copy, noting the manifest, and putting executable and service in place. */
+import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
+import { MINUTE } from '#core/time/time.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { serviceTimeoutMs, verifyTimeoutMs } from '#provisioner/execute/limits.ts';
 import { mustRun, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
@@ -29,4 +31,8 @@ export async function installService(step: StepOf<'install-service'>, run: HostR
   await mustRun(run, 'installing the service', serviceScript, [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created], {
     timeoutMs: serviceTimeoutMs,
   });
+}
+
+export async function installPodman(run: HostRun): Promise<void> {
+  await mustRun(run, 'installing Podman', INSTALL_PODMAN, [], { timeoutMs: 30 * MINUTE });
 }

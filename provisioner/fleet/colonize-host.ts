@@ -37,6 +37,8 @@ export interface ColonizeOptions {
   readonly found: string | null;
   /** Where next keys are kept on this machine; null to leave them on the devices. */
   readonly escrow: EscrowStore | null;
+  /** Install Podman, also on members. */
+  readonly podman?: boolean;
   /** Without it, members keep their agent. */
   readonly upgrader?: Upgrader;
   readonly dryRun: boolean;
@@ -104,6 +106,9 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       escrowed: null,
     };
     if (verdict.kind === 'member') {
+      const extra = options.podman === true ? ([{ kind: 'install-podman' }] as const) : [];
+      if (extra.length > 0 && options.dryRun) return { ...base(), kind: 'planned', steps: extra, warnings: [] };
+      if (extra.length > 0) await execute(extra, run);
       const upgrade = image === null || image instanceof Fault ? null : await offerUpgrade(facts, image, run, options.upgrader);
       if (options.found !== null && options.onFounder !== undefined) {
         keep = true;
@@ -118,6 +123,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       label: host.label,
       image,
       escrow: options.escrow?.folder ?? null,
+      podman: options.podman,
       way: options.found === null ? { kind: 'join', meshId: meshId ?? '' } : { kind: 'found', name: options.found },
     });
     if (options.dryRun) return { ...base(), kind: 'planned', steps, warnings: verdict.warnings };

@@ -1,4 +1,5 @@
 /** Steps as sentences and as shell lines a person could type, for `--dry-run`. Pure text; the executor never reads it back. */
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { quoteArgv } from '#provisioner/ssh/quoting.ts';
 import { executablePath, manifestPath, stagingPrefix } from '#provisioner/target/paths.ts';
@@ -9,6 +10,8 @@ export function describeStep(step: Step): string {
   switch (step.kind) {
     case 'clear-leftovers':
       return `remove what an interrupted run left behind (${step.paths.length} folder${step.paths.length === 1 ? '' : 's'})`;
+    case 'install-podman':
+      return 'install Podman with apt; --undo leaves it installed';
     case 'open-staging':
       return `create a private staging folder ${stagingPrefix}…, removed automatically if the connection is lost`;
     case 'push-agent':
@@ -55,6 +58,7 @@ export function describeUndo(step: Step): string | null {
     case 'found-mesh':
       return 'leave the mesh';
     case 'clear-leftovers':
+    case 'install-podman':
     case 'push-agent':
     case 'verify-agent':
     case 'upgrade-agent':
@@ -71,6 +75,8 @@ export function shellLines(step: Step, host: string): readonly string[] {
   switch (step.kind) {
     case 'clear-leftovers':
       return step.paths.map((path) => there('rm', '-rf', path));
+    case 'install-podman':
+      return [there('apt-get', 'update'), there('apt-get', 'install', '--no-install-recommends', ...PODMAN_PACKAGES)];
     case 'open-staging':
       return [`staging=$(ssh ${host} sudo mktemp -d ${stagingPrefix}XXXXXXXX)`];
     case 'push-agent':

@@ -14,6 +14,7 @@ export interface Goal {
   readonly image: AgentImage;
   /** Folder on this machine that keeps the device's next key; null where the device keeps it. */
   readonly escrow: string | null;
+  readonly podman?: boolean | undefined;
   /** Become a member by invitation, or found a mesh of this name. */
   readonly way: { readonly kind: 'join'; readonly meshId: string } | { readonly kind: 'found'; readonly name: string };
 }
@@ -30,6 +31,8 @@ export function plan(facts: Facts, goal: Goal): readonly Step[] {
     ordered.push(kind);
     holds.add(condition);
   };
+  // First, so that a failure leaves the host as it was.
+  if (goal.podman === true) reach('podman', []);
   reach('closed', []);
   return ordered.map((kind) => stepOf(kind, facts, goal));
 }
@@ -97,6 +100,7 @@ function stepOf(kind: StepKind, facts: Facts, goal: Goal): Step {
       return { kind, manifest: completed(facts, goal) };
     case 'escrow-next-key':
       return { kind, folder: goal.escrow ?? '' };
+    case 'install-podman':
     case 'upgrade-agent':
     case 'install-executable':
     case 'confirm-membership':

@@ -25,6 +25,7 @@ export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): { readonl
 /** `manifest` of the two joining steps is the completed one, put in place in the moment of success; null for an agent somebody installed by hand. */
 export type Step =
   | { readonly kind: 'clear-leftovers'; readonly paths: readonly string[] }
+  | { readonly kind: 'install-podman' }
   | { readonly kind: 'open-staging'; readonly createsFolder: boolean }
   | { readonly kind: 'push-agent'; readonly image: AgentImage }
   | { readonly kind: 'verify-agent'; readonly image: AgentImage }
@@ -45,6 +46,7 @@ export type StepOf<Kind extends StepKind> = Extract<Step, { kind: Kind }>;
 /** Facts about a host that steps need and bring about. */
 export type Condition =
   | 'clean'
+  | 'podman'
   | 'staging'
   | 'pushed'
   | 'verified'
@@ -61,6 +63,7 @@ export type Condition =
 /** Before and after of every kind; `join-mesh` and `found-mesh` are two ways to the same end. */
 export const contracts: Readonly<Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>> = {
   'clear-leftovers': { needs: [], gives: 'clean' },
+  'install-podman': { needs: [], gives: 'podman' },
   'open-staging': { needs: ['clean'], gives: 'staging' },
   'push-agent': { needs: ['staging'], gives: 'pushed' },
   'verify-agent': { needs: ['pushed'], gives: 'verified' },

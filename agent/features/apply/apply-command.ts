@@ -8,6 +8,7 @@ import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { invalid, loadCatalog } from '#agent/features/config/catalog.ts';
 import { previewChange, resultLines, submitChange } from '#agent/features/config/submit-change.ts';
 import type { Applied, ServiceSpec } from '#agent/features/services/contract.ts';
+import { pullImages } from '#agent/features/images/pull-progress.ts';
 import { readEnvFiles } from '#agent/features/services/env-file.ts';
 import { SERVICE_LIMITS } from '#agent/features/services/limits.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/services/rollout-progress.ts';
@@ -50,7 +51,8 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
   const deployments = [];
   const unchanged: string[] = [];
   for (const [name, { spec, envFiles }] of file.services) {
-    const wanted = { ...spec, env: { ...readEnvFiles(envFiles.map((each) => resolve(dirname(path), each))), ...spec.env } };
+    const containers = spec.containers && (await pullImages(client, spec.containers, context, { dryRun: invocation.flag('dryRun') }));
+    const wanted = { ...spec, containers, env: { ...readEnvFiles(envFiles.map((each) => resolve(dirname(path), each))), ...spec.env } };
     const current = running.find((service) => service.name === name);
     const request = { name, spec: { ...wanted, generation: current?.spec.generation }, ifRevision: current?.revision ?? 0, reason: invocation.text('reason') };
     // The settings may add the labels that the service needs, and a removal may free its port.

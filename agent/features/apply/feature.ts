@@ -33,7 +33,7 @@ const command = (features: readonly Feature[]): VerbSpec => ({
 
 export const apply: Feature = {
   name: 'apply',
-  requires: ['approvals', 'config', 'services'],
+  requires: ['approvals', 'config', 'images', 'services'],
   commands: (features) => [{ topic: 'Data and configuration', commands: [command(features)] }],
   documents: () => import('./documents.ts'),
 };

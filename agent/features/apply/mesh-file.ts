@@ -4,7 +4,9 @@ import type { Setting } from '#agent/features/config/catalog.ts';
 import type { ChangeRequest } from '#agent/features/config/contract.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/services/contract.ts';
 import { isMap } from '#agent/platform/config/values.ts';
+import { MAIN_CONTAINER } from '#agent/features/services/containers.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { imageReference } from '#agent/platform/workloads/container-spec.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
@@ -26,10 +28,16 @@ const quantity = (parse: (text: string) => Parsed<number>): z.ZodType<number, st
   });
 const wordsOf = (given: string | readonly string[]): readonly string[] => (typeof given === 'string' ? ['sh', '-c', given] : given);
 
-const { command, replicas, needs, on, env, secrets, port, health, memoryBytes, startPeriodMs, stopTimeoutMs } = serviceSpec.shape;
+const command = serviceSpec.shape.command.unwrap().unwrap().min(1);
+const { replicas, needs, on, env, secrets, port, health, memoryBytes, startPeriodMs, stopTimeoutMs } = serviceSpec.shape;
 const service = z
   .strictObject({
-    command: z.union([z.string().min(1), command]).describe('a shell command, or a list of the program and its arguments'),
+    image: imageReference.optional().describe('a container image, such as nginx:1.27'),
+    container_port: port.describe('the port inside the container, if it differs from `port`'),
+    command: z
+      .union([z.string().min(1), command])
+      .optional()
+      .describe('a shell command, or a list of the program and its arguments'),
     replicas: replicas.describe('a whole number'),
     needs: z.union([needs.unwrap(), z.array(z.string())]).default(''),
     on,
@@ -47,20 +55,44 @@ const service = z
     memory: quantity(parseBytes).pipe(memoryBytes.unwrap()).optional().describe('a size of at least 4M, such as 256M'),
     ...grantSchema.shape,
   })
-  .transform(({ command: words, needs: terms, memory, user, devices, write, workdir, health_cmd, start_period, stop_timeout, env_file, ...rest }) => {
-    const grant = Object.entries({ user, devices, write, workdir }).filter(([, value]) => value !== undefined);
-    const spec: ServiceSpec = {
-      ...rest,
-      command: wordsOf(words),
-      healthCommand: health_cmd === undefined ? undefined : wordsOf(health_cmd),
-      startPeriodMs: start_period,
-      stopTimeoutMs: stop_timeout,
-      needs: [terms].flat().join(','),
-      memoryBytes: memory,
-      grant: grant.length === 0 ? undefined : Object.fromEntries(grant),
-    };
-    return { spec, envFiles: env_file };
-  });
+  .refine((given) => given.command !== undefined || given.image !== undefined, { path: ['command'], error: 'expected a command, or an image' })
+  .refine((given) => given.container_port === undefined || (given.image !== undefined && given.port !== undefined), {
+    path: ['container_port'],
+    error: 'needs `image` and `port`',
+  })
+  .transform(
+    ({
+      image,
+      container_port: inner,
+      command: words = [],
+      needs: terms,
+      memory,
+      user,
+      devices,
+      write,
+      workdir,
+      health_cmd,
+      start_period,
+      stop_timeout,
+      env_file,
+      ...rest
+    }) => {
+      const grant = Object.entries({ user, devices, write, workdir }).filter(([, value]) => value !== undefined);
+      const ports = inner === undefined ? undefined : [{ host: rest.port, container: inner }];
+      const spec: ServiceSpec = {
+        ...rest,
+        command: image === undefined ? wordsOf(words) : [],
+        ...(image !== undefined && { containers: { [MAIN_CONTAINER]: { image, command: words.length === 0 ? undefined : wordsOf(words), ports } } }),
+        healthCommand: health_cmd === undefined ? undefined : wordsOf(health_cmd),
+        startPeriodMs: start_period,
+        stopTimeoutMs: stop_timeout,
+        needs: [terms].flat().join(','),
+        memoryBytes: memory,
+        grant: grant.length === 0 ? undefined : Object.fromEntries(grant),
+      };
+      return { spec, envFiles: env_file };
+    },
+  );
 
 export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFile | { readonly problems: readonly FileProblem[] } {
   const layer = (...without: readonly string[]): z.ZodType => layerSchema(catalog.filter(({ name }) => !without.includes(name)));

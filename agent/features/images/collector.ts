@@ -86,7 +86,7 @@ export class Collector {
       const kept = await this.#blobsOf(objects, others);
       const checks = [{ kind: 'revision', key: entry.key, equals: entry.revision }] as const;
       if (!(await records.transact({ checks, writes: [{ kind: 'delete', key: entry.key }] })).succeeded) continue;
-      for (const digest of blobs.difference(kept)) await objects.purge(objectOf(digest));
+      for (const digest of blobs) if (!kept.has(digest)) await objects.purge(objectOf(digest));
       removed.push(entry);
     }
     return removed;

@@ -8,7 +8,7 @@ import { commands } from './commands.ts';
 export const images: Feature = {
   name: 'images',
   requires: ['approvals', 'secrets', 'objects'],
-  exports: ['pull-progress.ts'],
+  exports: ['limits.ts', 'pull-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

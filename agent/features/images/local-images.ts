@@ -56,7 +56,7 @@ export class LocalImages {
 
   async files(digest: string): Promise<readonly BundledFile[]> {
     const path = join(this.#bundles(), hexOf(digest));
-    let bytes = existsSync(path) ? await readFile(path) : undefined;
+    let bytes: Buffer | undefined = existsSync(path) ? await readFile(path) : undefined;
     if (bytes === undefined || digestOf(bytes) !== digest) {
       bytes = await this.#library.document(await this.#library.objects(), digest, LIMITS.bundleBytesMax);
       await mkdir(this.#bundles(), { recursive: true });

@@ -4,7 +4,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { compose } from 'node:stream';
+import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -73,5 +73,6 @@ async function* uncompressed(stream: AsyncIterable<Buffer>): AsyncGenerator<Buff
     yield first.value;
     yield* { [Symbol.asyncIterator]: () => chunks };
   })();
-  yield* first.value.toString('hex', 0, 2) === '1f8b' ? (compose(whole, createGunzip()) as AsyncIterable<Buffer>) : whole;
+  // A failure destroys the last stream, and so reaches the reader.
+  yield* first.value.toString('hex', 0, 2) === '1f8b' ? (pipeline(whole, createGunzip(), () => undefined) as AsyncIterable<Buffer>) : whole;
 }

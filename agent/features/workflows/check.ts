@@ -33,7 +33,7 @@ import { isTimed, nextAfter } from './timing.ts';
 const COMMAND_KEYS = ['on', 'needs', 'env', 'stdin', 'memory', 'download', 'upload', 'repeatable', 'timeout', 'retry'];
 const SELECTION_KEYS = ['on', 'needs', 'except', 'without', 'any_of'];
 const KEYS: Readonly<Record<Kind, readonly string[]>> = {
-  run: COMMAND_KEYS,
+  run: [...COMMAND_KEYS, 'image'],
   skill: [...COMMAND_KEYS, 'args'],
   pool: ['with', 'timeout', 'retry'],
   call: ['with', 'on', 'needs', 'repeatable', 'timeout', 'retry'],

@@ -81,6 +81,7 @@ export const activity = z.strictObject({
     .record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string())
     .optional()
     .describe('environment variables, as NAME: value'),
+  image: text.optional().describe('the container image in which `run` runs'),
   stdin: z.string().optional().describe('text for standard input'),
   memory: z
     .string()

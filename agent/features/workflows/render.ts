@@ -4,13 +4,13 @@ import { evaluate, hasTemplate, render, renderDeep, type Scope, splitTemplate, t
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 
 /** The keys that may hold templates. */
-export const TEMPLATED = ['run', 'skill', 'pool', 'notify', 'approval', 'args', 'with', 'on', 'needs', 'env', 'stdin', 'download', 'upload'] as const;
+export const TEMPLATED = ['run', 'image', 'skill', 'pool', 'notify', 'approval', 'args', 'with', 'on', 'needs', 'env', 'stdin', 'download', 'upload'] as const;
 
 /** Throws if a value is unusable. In the result, `run` is a program with its arguments and `on` is a list. */
 export function renderActivity(activity: Activity, scope: Scope): Activity {
   const text = (template: string): string => toText(render(template, scope));
   const result = { ...activity };
-  for (const key of ['skill', 'pool', 'notify', 'approval', 'stdin'] as const) if (activity[key] !== undefined) result[key] = text(activity[key]);
+  for (const key of ['image', 'skill', 'pool', 'notify', 'approval', 'stdin'] as const) if (activity[key] !== undefined) result[key] = text(activity[key]);
   for (const key of ['skill', 'pool', 'notify', 'approval'] as const) if (result[key] === '') throw new Error(`\`${key}\` is empty`);
   for (const key of ['env', 'download', 'upload'] as const)
     if (activity[key] !== undefined) result[key] = Object.fromEntries(Object.entries(activity[key]).map(([name, value]) => [name, text(value)]));

@@ -24,7 +24,7 @@ export async function startTask(
   { api, members, clock }: Platform,
   request: AttemptRequest,
 ): Promise<{ readonly id: string; readonly input: Promise<string | null> }> {
-  const { run, skill, args = [], env = {}, stdin, memory, download = {}, upload } = request.activity;
+  const { run, skill, image, args = [], env = {}, stdin, memory, download = {}, upload } = request.activity;
   const versions = new Map(Object.entries(request.versions ?? {}));
   const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findObject(api, name, versions.get(name)) })));
   if (Object.values(env).some((value) => value.length > TASK_LIMITS.variableCharactersMax))
@@ -33,6 +33,7 @@ export async function startTask(
   const { task } = await api.call('run', {
     command: skill === undefined ? listOf(run) : [skill, ...args],
     isSkill: skill !== undefined,
+    ...(image !== undefined && { image }),
     // A skill with a grant refuses all variables.
     environment: skill === undefined ? { ROBONET_RUN: request.run, ROBONET_STEP: request.key, ROBONET_ATTEMPT: String(request.number), ...env } : env,
     timeoutMs: Math.min(Math.ceil(clock.realDelay(request.timeoutMs)) + TIMEOUT_SLACK_MS, TASK_LIMITS.timeoutMsMax),

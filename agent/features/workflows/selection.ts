@@ -1,16 +1,17 @@
 /** The nodes that a step selects. */
 import type { QueryStep } from '#agent/features/plans/graph.ts';
 import { selectNodes, selectorOf as selectorOfQuery } from '#agent/features/plans/select.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { type Activity, listOf } from './definition.ts';
 
 type Members = Pick<StatusView, 'nodes' | 'self'>;
 
-export function selectionOf({ on, needs, skill, except, without, any_of: alternatives }: Activity): QueryStep {
+export function selectionOf({ on, needs, skill, image, except, without, any_of: alternatives }: Activity): QueryStep {
   return {
     kind: 'query',
     on: listOf(on),
-    needs: [...listOf(needs), ...(skill === undefined ? [] : [`skill=${skill}`])],
+    needs: [...listOf(needs), ...(skill === undefined ? [] : [`skill=${skill}`]), ...(image === undefined ? [] : [CONTAINERS_SKILL])],
     except,
     without,
     anyOf: alternatives?.map((one) => ({ on: listOf(one.on), needs: listOf(one.needs) })),

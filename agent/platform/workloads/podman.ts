@@ -1,5 +1,6 @@
 /** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so each call is a unit. */
 import { hash, randomBytes } from 'node:crypto';
+import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { IMAGE_REPOSITORY, localImage } from '../containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
@@ -10,11 +11,6 @@ import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import { RUN_OPTIONS } from './container-arguments.ts';
 
-const PACKAGES = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'nftables'];
-const INSTALL = `export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
-command -v apt-get >/dev/null || { echo 'this system has no apt; install Podman 4.3 or later with its own tools' >&2; exit 1; }
-apt-get -q update >/dev/null; apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends --no-remove "$@" >/dev/null`;
-
 /** Returns the output, or throws with the last line of the errors. */
 export async function runAsRoot(description: string, command: readonly string[], timeoutMs = 2 * MINUTE): Promise<string> {
   const properties = ['LogLevelMax=notice', `RuntimeMaxSec=${String(timeoutMs)}ms`];
@@ -24,7 +20,7 @@ export async function runAsRoot(description: string, command: readonly string[],
 }
 
 export async function installPodman(): Promise<void> {
-  await runAsRoot('installation of Podman', ['/bin/sh', '-c', INSTALL, 'sh', ...PACKAGES], 30 * MINUTE);
+  await runAsRoot('installation of Podman', ['/bin/sh', '-c', INSTALL_PODMAN], 30 * MINUTE);
 }
 
 export async function loadedImages(): Promise<readonly string[]> {

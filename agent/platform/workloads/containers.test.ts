@@ -1,0 +1,64 @@
+import { spawnSync } from 'node:child_process';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
+import { serviceFiles } from './container-files.ts';
+import { containerGrants, containerSpec, isBoundToNode, startOrder } from './container-spec.ts';
+
+const image = { digest: `sha256:${'a'.repeat(64)}`, volumes: [] };
+const placement = { service: 'web', name: 'main', hosts: [], hasMemoryController: true };
+
+test.each([
+  { user: '--privileged' },
+  { hostname: 'a b' },
+  { workdir: '/a/../..' },
+  { environment: { 'A\nB': '' } },
+  { environment: { '*': '' } },
+  { mounts: [{ type: 'volume', source: '../etc', target: '/x' }] },
+  { mounts: [{ type: 'volume', source: 'data', target: '/x:suid' }] },
+  { mounts: [{ type: 'tmpfs', target: '/x,dev' }] },
+  { ports: [{ container: 80, address: '1.2.3.4:22' }] },
+  { network: 'ns:/proc/1/ns/net' },
+])('%j is refused', (fields) => expect(containerSpec.safeParse({ image: 'a', ...fields }).success).toBe(false));
+
+test('a command cannot become an option of Podman, and reaches it unchanged', () => {
+  const words = fc.sample(fc.oneof(fc.string(), fc.constantFrom('--privileged', "'", '$(id)', '\n')), { seed: 1, numRuns: 200 });
+  const all = containerArguments({ image: 'a', command: words, entrypoint: words }, image.digest, placement, resolverOf({}));
+  expect(all.slice(0, all.indexOf('--')).map((word) => word.split('=')[0])).toEqual(['--network', '--network-alias', '--entrypoint']);
+  expect(spawnSync('sh', ['-c', `printf '%s\\0' ${quoted(all)}`], { encoding: 'utf8' }).stdout.split('\0')).toEqual([...all, '']);
+});
+
+test('secret variables are in no script', () => {
+  const spec = { image: 'a', environment: { A: { secret: 'S', key: 'a' }, B: { secret: 'S', key: 'b' } } };
+  const service = { name: 'web', version: '1', secrets: { S: '{"a":"horse","b":"horse\\nhorse"}' }, stopTimeoutMs: 1, restartMs: 1 };
+  const files = serviceFiles(
+    service as never,
+    { containers: { main: { spec, image } }, bundles: {} },
+    { folder: '/run/x', hasMemoryController: true, systemdVersion: 252 },
+  );
+  const holders = files.filter(({ content }) => atob(content ?? '').includes('horse'));
+  expect(holders).toMatchObject([
+    { path: 'main.env', mode: 0o600 },
+    { path: expect.stringMatching(/^robonet-\w+$/), mode: 0o600 },
+  ]);
+});
+
+test('access to the node is a grant, and a path or device binds to it', () => {
+  const clock = { image: 'a', mounts: [{ type: 'host', source: '/etc/localtime', target: '/etc/localtime', readOnly: true }] } as const;
+  const rest = { image: 'a', network: 'host', privileged: true, addCapabilities: ['NET_ADMIN'], devices: [{ source: '/dev/dri' }] } as const;
+  expect(containerGrants({ clock, rest })).toEqual([
+    'host path /etc/localtime (read-only)',
+    'device /dev/dri',
+    "the host's network",
+    'capability NET_ADMIN',
+    'privileged mode',
+  ]);
+  expect([isBoundToNode({ clock }), isBoundToNode({ rest })]).toEqual([false, true]);
+});
+
+test('containers start after those they need', () => {
+  const needing = (other) => ({ image: 'a', dependsOn: { [other]: 'started' as const } });
+  expect(startOrder({ a: needing('b'), b: { image: 'a', network: { container: 'c' } }, c: { image: 'a' } })).toEqual(['c', 'b', 'a']);
+  expect(() => startOrder({ a: needing('b'), b: needing('a') })).toThrow('a -> b -> a');
+  expect(() => startOrder({ a: needing('constructor') })).toThrow('does not exist');
+});
