@@ -11,7 +11,7 @@ const sh = async (script, host = 'laptop', stdin?) =>
   (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 180_000, stdin })).trim();
 const eventually = (script, host?) => waitFor(script, { withinMs: 90_000, everyMs: 1_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
 const replicaOf = async (name) => JSON.parse(await sh(`robonet service list ${name} --json`)).services[0].replicas[0];
-const page = (host, port = 8080) => `busybox wget -qO- -T 2 http://${lan.host(host).address}:${port}/`;
+const page = (host, port = 8080) => `timeout 3 busybox wget -qO- http://${lan.host(host).address}:${port}/`;
 const api = (method, input) => sh(`curl -sS --unix-socket /run/robonet/agent.sock --json @- http://agent/v1/${method}`, 'a', JSON.stringify(input));
 const exec = async (container, script) =>
   (await api('services.exec', { name: 'shop', container, command: ['sh', '-c', script] }))
@@ -60,6 +60,9 @@ test('an image runs, survives a reload and a restart of the agent, and stays up 
   expect(await sh(pid, 'a')).toBe(before);
   await sh(`kill -9 ${before}`, 'a');
   await eventually(`test "$(${pid})" -gt ${before} && ${page('a')}`, 'a');
+  expect(await sh(`! robonet service run brief --image 127.0.0.1:5000/tiny:1 -- sh -c 'exit 4' 2>&1; robonet service stop brief`)).toContain(
+    'brief is failing',
+  );
   await eventually('robonet service logs web | grep "response:200"');
 });
 
@@ -79,12 +82,16 @@ test('containers wait for each other, find each other by name, and keep their se
     },
   };
   const { request } = JSON.parse(await api('services.apply', { name: 'shop', spec: { containers, on: ['a'], secrets: { S: 'shop' } } })).result;
-  await sh(`robonet approve ${request} --yes`);
+  await sh(`robonet answer ${request} yes`);
   await eventually('robonet service list shop --check');
   expect((await replicaOf('shop')).containers.map(({ state }) => state)).toEqual(['completed', 'healthy', 'running']);
   expect(await exec('app', 'wget -qO- http://database:8080/; cat /data/seed /data/ready /etc/motd; echo "/$PASSWORD/$PEM"; touch /cache/kept')).toBe(
     "shop\nfrom the image\nit's $set\nhello/correct horse/line 1\nline 2\n",
   );
+  const inner = await sh(`podman inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' robonet-web.main`, 'a');
+  const reach = (address) => exec('app', `busybox timeout 3 wget -qO- http://${address}:8080/`);
+  expect(await reach(lan.host('a').address)).toBe('version 1\n');
+  expect(await reach(inner)).not.toContain('version');
   expect(await sh(`systemctl show 'robonet-*'; ps axww`, 'a')).not.toContain('horse');
   expect(await sh('stat -c %a /var/lib/robonet-containers', 'a')).toBe('700');
   await api('services.restart-container', { name: 'shop', container: 'app' });

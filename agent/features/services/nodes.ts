@@ -131,9 +131,10 @@ export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): st
   return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true ? 'its agent is too old for volumes' : report?.refusal;
 }
 
-function containerObstacles({ name, capabilities }: NodeView, { containers }: ServiceSpec): readonly string[] {
+function containerObstacles({ name, capabilities, access }: NodeView, { containers }: ServiceSpec): readonly string[] {
   if (containers === undefined || capabilities === null) return [];
   if (!capabilities.skills.includes(CONTAINERS_SKILL)) return [`no Podman; run \`robonet image setup --on ${name}\``];
+  if (access?.rights.work === false) return [`may not read the mesh's images; run \`robonet node verify ${name}\``];
   const unfit = Object.values(containers).find(({ pin }) => pin?.architectures.includes(capabilities.arch) === false);
   return unfit === undefined ? [] : [`the image ${unfit.image} is not for its architecture, ${capabilities.arch}`];
 }

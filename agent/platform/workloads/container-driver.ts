@@ -15,6 +15,8 @@ import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
 
 /** Time between checks of a container that has not passed one yet. */
 const FIRST_CHECKS_MS = 2 * SECOND;
+/** A container that exits at once never counts as running. */
+const UPTIME_MS_MIN = 2 * SECOND;
 const UNIT_NOT_LOADED = 5;
 /** In /proc/net: a listening TCP socket, and a UDP socket without a peer. */
 const WAITING = { tcp: '0A', udp: '07' };
@@ -58,7 +60,7 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       chmodSync(target, content === null ? mode | 0o700 : mode);
     }
     const script = ['/bin/sh', join(folder, 'start')];
-    const properties = ['RemainAfterExit=yes', `ExecStopPost=${script.join(' ')} down`, ...bindTo(spec.volumes?.fence)];
+    const properties = ['RemainAfterExit=yes', 'LogLevelMax=notice', `ExecStopPost=${script.join(' ')} down`, ...bindTo(spec.volumes?.fence)];
     await run(
       systemdRun({ name: unitOf(spec.name), description: DESCRIPTION_PREFIX + spec.version, mode: 'supervised', properties, command: [...script, 'up'] }),
     );
@@ -67,7 +69,7 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   /** Also starts the health checks that are due. Stops the service and throws if its containers could not be started. */
   async inspect(service: string): Promise<ProcessState | undefined> {
     const { containers } = this.#planOf(service);
-    const keys = 'LoadState,SubState,Description,MainPID,ExecMainPID,NRestarts,CPUUsageNSec,MemoryCurrent';
+    const keys = 'LoadState,SubState,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
     const shown = await run(['systemctl', 'show', `--property=${keys}`, unitOf(service), ...containers.map(({ name }) => containerUnit(service, name))]);
     const [parent = {}, ...units] = shown
       .split('\n\n')
@@ -145,7 +147,10 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       return exit === undefined ? 'waiting' : exit === 'exited 0' ? 'completed' : 'failed';
     }
     if (unit['SubState']?.startsWith('auto-restart') === true) return 'restarting';
-    if (unit['SubState'] !== 'running') return 'starting';
+    const upMs = Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
+    // The unit's main process, conmon, outlives the container while Podman cleans up.
+    const isAlive = existsSync(`/proc/${this.#read(service, `${name}.pid`) || '0'}`);
+    if (unit['SubState'] !== 'running' || !isAlive || upMs < UPTIME_MS_MIN) return 'starting';
     if (check === undefined) return 'running';
     const [key, pid = '', now] = [containerUnit(service, name), unit['MainPID'], performance.now()];
     const known = this.#checks.get(key);

@@ -74,6 +74,8 @@ const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
 /** Starts the containers in order. It writes what it waits for to `waiting`, and why it gave up to `failure`. */
 function startScript(service: string, ordered: readonly Named[], { folder }: Host): string {
   const network = networkName(service);
+  // Podman's own isolation also blocks the published ports of the node's other services, so it is only the fallback.
+  const table = `inet ${network.replaceAll('-', '_')}`;
   const steps = ordered.flatMap(({ name, spec }) => [
     ...Object.entries(spec.dependsOn ?? {}).flatMap(([other, condition]) => {
       if (condition === 'started') return [];
@@ -86,13 +88,14 @@ function startScript(service: string, ordered: readonly Named[], { folder }: Hos
     `sh ./${name}.sh launch 2>>${name}.error || fail "container ${name} cannot start: $(grep -v 'level=warning\\|^Job for\\|^See ' ${name}.error | tail -n 1)"`,
   ]);
   return `cd ${quoted([folder])} || exit
-if [ "$1" = down ]; then podman network rm -f ${network} >/dev/null 2>&1; rm -rf ${CONTAINER_DATA}/.files/${service}; exit 0; fi
+exec >/dev/null 2>&1
+if [ "$1" = down ]; then podman network rm -f ${network}; nft delete table ${table}; rm -rf ${CONTAINER_DATA}/.files/${service}; exit 0; fi
 fail() { printf %s "$1" >failure; exit 0; }
 now() { cut -d. -f1 /proc/uptime; }
 is_over() { [ -e "$1.exit" ] && [ "$(systemctl show --value -p LoadState "robonet-container-${service}.$1.service")" != loaded ]; }
 await_healthy() {
   echo "waiting for container $1 to become healthy" >waiting; end=$(($(now) + $2))
-  until sh "./$1.sh" check >/dev/null 2>&1; do
+  until sh "./$1.sh" check; do
     if is_over "$1" || [ "$(now)" -gt "$end" ]; then fail "container $1 did not become healthy"; fi
     sleep 1
   done
@@ -102,8 +105,13 @@ await_completed() {
   until is_over "$1"; do sleep 0.5; done
   [ "$(cat "$1.exit")" = 'exited 0' ] || fail "container $1 did not complete successfully"
 }
-error=$({ install -d -m 700 ${CONTAINER_DATA} && { podman network exists ${network} || podman network create --opt=isolate=true ${network}; }; } 2>&1) || fail "its network cannot be created: $error"
-podman network inspect --format='{{(index .Subnets 0).Gateway}}' ${network} >gateway
+isolate=true; if command -v nft; then isolate=false; fi
+error=$({ install -d -m 700 ${CONTAINER_DATA} && { podman network exists ${network} || podman network create --opt=isolate=$isolate ${network}; }; } 2>&1) || fail "its network cannot be created: $error"
+set -- $(podman network inspect --format='{{(index .Subnets 0).Gateway}} {{.NetworkInterface}}' ${network})
+echo "$1" >gateway
+if [ $isolate = false ]; then
+  error=$(nft "table ${table}; delete table ${table}; table ${table} { chain forward { type filter hook forward priority -1; oifname $2 iifname != $2 ct state new ct status & dnat == 0 drop; }; }" 2>&1) || fail "its network cannot be isolated: $error"
+fi
 ${steps.join('\n')}
 rm waiting
 `;
@@ -123,6 +131,7 @@ function containerFiles(service: ServiceWorkload, { name, spec, image, check }: 
   const options = [
     ...['--detach', ...RUN_OPTIONS, '--sdnotify=conmon', `--name=${container}`, '--log-driver=journald', `--log-opt=tag=${unitOf(service.name)}`],
     `--env-file=${name}.env`,
+    `--pidfile=${join(folder, `${name}.pid`)}`,
     ...stored.map(({ id, variable }) => `--secret=${id},type=env,target=${variable}`),
     ...mounts.map((mount) => mount.option),
     ...containerArguments(spec, image.digest, { service: service.name, name, hosts: service.hosts ?? [], hasMemoryController }, resolve),

@@ -11,6 +11,9 @@ import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import { RUN_OPTIONS } from './container-arguments.ts';
 
+/** Its warnings would mix with the command's own errors. */
+const QUIET_PODMAN = ['podman', '--log-level=error'];
+
 /** Returns the output, or throws with the last line of the errors. */
 export async function runAsRoot(description: string, command: readonly string[], timeoutMs = 2 * MINUTE): Promise<string> {
   const properties = ['LogLevelMax=notice', `RuntimeMaxSec=${String(timeoutMs)}ms`];
@@ -40,7 +43,7 @@ export async function unloadImage(digest: string): Promise<void> {
 
 export function execInContainer(container: string, command: readonly string[]): Confined {
   const name = `robonet-task-${randomBytes(8).toString('hex')}.service`;
-  const words = wordsOf({ command: ['podman', 'exec', '--interactive', '--', container, ...command] });
+  const words = wordsOf({ command: [...QUIET_PODMAN, 'exec', '--interactive', '--', container, ...command] });
   return attachedUnit({ name, description: `roboNet command in ${container}`, properties: ['LogLevelMax=notice'], command: words }, undefined);
 }
 
@@ -48,7 +51,7 @@ export function execInContainer(container: string, command: readonly string[]): 
 export function taskInContainer(task: SandboxCommand, { digest, needsFolder }: NonNullable<SandboxCommand['container']>): Confined {
   const id = `robonet-task-${hash('sha256', task.id).slice(0, 16)}`;
   const command = [
-    ...['podman', 'run', ...RUN_OPTIONS, `--name=${id}`, '--interactive', '--init', '--log-driver=none', '--sdnotify=ignore', '--entrypoint='],
+    ...[...QUIET_PODMAN, 'run', ...RUN_OPTIONS, `--name=${id}`, '--interactive', '--init', '--log-driver=none', '--sdnotify=ignore', '--entrypoint='],
     ...(systemdHasController('memory') ? [`--memory=${String(memoryOf(task))}`] : []),
     `--pids-limit=${String(SANDBOX_LIMITS.processesMax)}`,
     ...(needsFolder ? ['--mount=type=tmpfs,destination=/robonet,exec,tmpfs-mode=1777', '--workdir=/robonet'] : []),
