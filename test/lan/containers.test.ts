@@ -7,35 +7,32 @@ import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const REGISTRY = 'version: 0.1\nlog: {level: error}\nstorage: {filesystem: {rootdirectory: /tmp/registry}}\nhttp: {addr: ":5000"}\n';
-const sh = async (script, host = 'laptop', stdin?) =>
-  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 180_000, stdin })).trim();
+const sh = async (script, host = 'b', stdin?) => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 180_000, stdin })).trim();
 const eventually = (script, host?) => waitFor(script, { withinMs: 90_000, everyMs: 1_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
 const replicaOf = async (name) => JSON.parse(await sh(`robonet service list ${name} --json`)).services[0].replicas[0];
 const page = (host, port = 8080) => `timeout 3 busybox wget -qO- http://${lan.host(host).address}:${port}/`;
-const api = (method, input) => sh(`curl -sS --unix-socket /run/robonet/agent.sock --json @- http://agent/v1/${method}`, 'a', JSON.stringify(input));
+const api = (method, input) => sh(`curl -sS --unix-socket /run/robonet/agent.sock --json @- http://agent/v1/${method}`, 'b', JSON.stringify(input));
 const exec = async (container, script) =>
   (await api('services.exec', { name: 'shop', container, command: ['sh', '-c', script] }))
     .split('\n')
-    .map((line) => Buffer.from(JSON.parse(line).data ?? '', 'base64'))
+    .map((line) => JSON.parse(line))
+    .map(({ stream, data }) => (stream === 'stdout' ? Buffer.from(data, 'base64') : ''))
     .join('');
 
 const lan = useLan(
   () => [
-    { name: 'laptop', programs: { robonet: robonetProgram(), busybox: '/bin/busybox', 'docker-registry': '/usr/bin/docker-registry' } },
-    ...['a', 'b'].map((name) => ({ name, kind: 'full' as const, programs: { robonet: robonetProgram() } })),
+    { name: 'b', kind: 'full', programs: { robonet: robonetProgram(), 'docker-registry': '/usr/bin/docker-registry' } },
+    { name: 'a', kind: 'full', programs: { robonet: robonetProgram() } },
   ],
   async () => {
-    await found(lan.host('laptop'));
-    await adopt(lan.host('laptop'), ['a', 'b'].map(lan.host));
-    await waitForMembers(lan.host('laptop'), ['laptop', 'a', 'b']);
-    await sh(
-      'cat > /tmp/registry.yml; setsid docker-registry serve /tmp/registry.yml >/dev/null 2>&1 </dev/null & echo $! > /tmp/registry.pid',
-      'laptop',
-      REGISTRY,
-    );
+    await found(lan.host('b'));
+    await adopt(lan.host('b'), [lan.host('a')]);
+    await waitForMembers(lan.host('b'), ['a', 'b']);
+    await sh('robonet node verify a');
+    await sh('cat > /tmp/registry.yml; setsid docker-registry serve /tmp/registry.yml >/dev/null 2>&1 </dev/null & echo $! > /tmp/registry.pid', 'b', REGISTRY);
     const images = [{ tag: '1' }, { tag: '2' }, { tag: 'other', architecture: 's390x' }];
     for (const { tag, architecture } of images) {
-      const [name, remote] = [`localhost/tiny:${tag}`, `${lan.host('laptop').address}:5000/tiny:${tag}`];
+      const [name, remote] = [`localhost/tiny:${tag}`, `127.0.0.1:5000/tiny:${tag}`];
       await sh(
         `podman load -q; podman push -q --tls-verify=false ${name} ${remote}; podman rmi ${name}`,
         'a',
@@ -68,8 +65,8 @@ test('an image runs, survives a reload and a restart of the agent, and stays up 
 
 test('containers wait for each other, find each other by name, and keep their secret out of units', async () => {
   const image = 'shop:1';
-  await sh(`robonet image push - ${image}`, 'laptop', await tinyImage({ name: 'localhost/x:1', text: 'shop', config: { Volumes: { '/cache': {} } } }));
-  await sh('robonet secret set shop --on a', 'laptop', JSON.stringify({ password: 'correct horse', pem: 'line 1\nline 2' }));
+  await sh(`robonet image push - ${image}`, 'b', await tinyImage({ name: 'localhost/x:1', text: 'shop', config: { Volumes: { '/cache': {} } } }));
+  await sh('robonet secret set shop --on a', 'b', JSON.stringify({ password: 'correct horse', pem: 'line 1\nline 2' }));
   const mounts = [{ type: 'volume', source: 'data', target: '/data' }];
   const containers = {
     setup: { image, restart: 'no', user: '1000', mounts, command: ['sh', '-c', 'echo $HOME > /data/ready'], environment: { HOME: "it's $set" } },
@@ -81,8 +78,7 @@ test('containers wait for each other, find each other by name, and keep their se
       mounts: [...mounts, { type: 'text', target: '/etc/motd', content: 'hello' }],
     },
   };
-  const { request } = JSON.parse(await api('services.apply', { name: 'shop', spec: { containers, on: ['a'], secrets: { S: 'shop' } } })).result;
-  await sh(`robonet answer ${request} yes`);
+  expect(await api('services.apply', { name: 'shop', spec: { containers, on: ['a'], secrets: { S: 'shop' } } })).toContain('"needsApproval":true');
   await eventually('robonet service list shop --check');
   expect((await replicaOf('shop')).containers.map(({ state }) => state)).toEqual(['completed', 'healthy', 'running']);
   expect(await exec('app', 'wget -qO- http://database:8080/; cat /data/seed /data/ready /etc/motd; echo "/$PASSWORD/$PEM"; touch /cache/kept')).toBe(
@@ -114,7 +110,7 @@ test('with the registry off, a service rolls back and fails over, and unused ima
   await sh('robonet service update web --rollback');
   expect(await sh(page('a'))).toBe('version 1');
   await sh('robonet service update web --unset on --image 127.0.0.1:5000/tiny:2');
-  await sh('robonet image push - spare:1', 'laptop', await tinyImage({ name: 'localhost/x:1', text: 'spare' }));
+  await sh('podman load -q; robonet image push spare:1', 'b', await tinyImage({ name: 'localhost/spare:1', text: 'spare' }));
   expect(await sh('robonet image prune')).toBe('Removed no image.');
   expect(await sh('robonet image prune spare:1; robonet image list')).toMatch(/^Removed docker.io\/library\/spare:1[^]*tiny:2 .* web/);
   await expectNobodyQuarantined(lan);
