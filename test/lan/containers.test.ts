@@ -35,7 +35,7 @@ const lan = useLan(
       const [name, remote] = [`localhost/tiny:${tag}`, `127.0.0.1:5000/tiny:${tag}`];
       await sh(
         `podman load -q; podman push -q --tls-verify=false ${name} ${remote}; podman rmi ${name}`,
-        'a',
+        'b',
         await tinyImage({ name, text: `version ${tag}`, architecture }),
       );
     }

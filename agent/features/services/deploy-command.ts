@@ -85,19 +85,28 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
   };
 }
 
-/** `--image`, the command and `--port HOST:CONTAINER` describe a service's only container. */
+/** `--image`, the command, `--volume` and `--port HOST:CONTAINER` describe a service's only container. */
 function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<ServiceSpec> {
   const [image, words] = [invocation.text('image'), invocation.arguments.slice(1)];
   const [host, inner] = invocation.text('port')?.split(':').map(Number) ?? [];
+  const volumes = invocation.texts('volume').map(parseVolume);
   const all = Object.entries(base.containers ?? {});
   if (image === undefined && all.length === 0 && inner !== undefined) throw new Fault('RN-CLI-001', '--port HOST:CONTAINER needs --image');
-  if (image === undefined && (all.length === 0 || (words.length === 0 && host === undefined))) return {};
+  if (image === undefined && (all.length === 0 || (words.length + volumes.length === 0 && host === undefined))) return {};
   if (all.length > 1) throw new Fault('RN-CLI-001', 'this service has several containers; change them in its Compose file');
   const [name, own] = all[0] ?? [MAIN_CONTAINER, { image: image ?? '' }];
   const mapped = own.ports?.find((each) => each.host === base.port);
   const container = inner ?? mapped?.container;
   const ports = host === undefined || container === undefined ? own.ports : [...(own.ports ?? []).filter((each) => each !== mapped), { host, container }];
-  const changed = { ...own, ...(image !== undefined && { image, pin: undefined }), command: words.length > 0 ? words : own.command, ports };
+  const added = volumes.map(({ name: source, target }) => {
+    const earlier = own.mounts?.find((mount) => mount.type === 'volume' && mount.source === source);
+    return { type: 'volume', source, target: target ?? earlier?.target ?? `/${source}` } as const;
+  });
+  const kept = (own.mounts ?? []).filter(
+    (mount) => !added.some(({ source, target }) => mount.target === target || (mount.type === 'volume' && mount.source === source)),
+  );
+  const mounts = added.length === 0 ? own.mounts : [...kept, ...added];
+  const changed = { ...own, ...(image !== undefined && { image, pin: undefined }), command: words.length > 0 ? words : own.command, ports, mounts };
   return { command: [], containers: { [name]: changed } };
 }
 
