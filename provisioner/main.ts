@@ -1,4 +1,4 @@
-/** The program `provision`: hands its table of verbs to the command line of this process. */
+/** The entry point of `provision`. */
 import { runProcess } from '#core/node/command-line/process.ts';
 import { program } from '#provisioner/commands/program.ts';
 import { runAsAskpass } from '#provisioner/ssh/askpass.ts';

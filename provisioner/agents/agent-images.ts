@@ -1,6 +1,6 @@
 /**
- * Where the agent executables come from: a folder named by the person, inside this very program, or beside it. One port
- * for all three. What is sent is the compressed file as it is; what is promised is the SHA-256 of its content.
+ * Finds the agent executables: in a folder that the user names, embedded in this program, or beside it. The compressed file is sent as it is, and verified by
+ * the SHA-256 of its content.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
 import { archiveOf, type AgentImage } from '#provisioner/plan/step.ts';
 
-/** A place with agents in it. */
+/** A source of agent executables. */
 export interface AgentImages {
   /** For messages: `inside this program`, `/opt/agents`. */
   readonly where: string;

@@ -12,7 +12,7 @@ import type { Seed } from '#provisioner/seed/seed.ts';
 import { cardLabel } from '#provisioner/seed/silent-cards.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 
-/** A card may lie on a shelf for a while before it is plugged in. */
+/** A card may be stored for days before its first boot. */
 export const INVITATION_MS_DEFAULT = 7 * DAY;
 
 interface Inviter {

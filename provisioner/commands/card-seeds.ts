@@ -1,4 +1,4 @@
-/** The seeds that a command line describes: a file of one's own, options over it, one seed per name. */
+/** Builds the seeds from a command line: a seed file, overridden by options, once per name. */
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -20,7 +20,7 @@ export const seedOptions: readonly OptionSpec[] = [
   { flags: '--seed <file>', text: `read the other settings from this ${SEED_NAME}` },
 ];
 
-/** One seed per name, or one without; judged by the very reader that the board uses. */
+/** One seed per name, or one unnamed seed. Each is validated with the reader that the board uses. */
 export async function seedsOf(invocation: Invocation, asker: Asker, output: VerbContext['output']): Promise<readonly Seed[]> {
   const file = invocation.text('seed');
   const given = file === undefined ? {} : readSeedFile(file, output);
@@ -75,7 +75,7 @@ function readSeedFile(file: string, output: VerbContext['output']): Seed {
   return reading.seed;
 }
 
-/** Options are held to the same rules as the file: what the board would refuse is refused here. */
+/** Validates options by the same rules as a seed file. */
 function judged(seed: Seed): Seed {
   const reading = readSeed(seedText(seed));
   if (reading.kind === 'seed') return reading.seed;

@@ -1,4 +1,4 @@
-/** `--write DEVICE`: shows what would be erased, has it confirmed by typing, and says how far the writing is. */
+/** `--write DEVICE`: shows what would be erased, asks for typed confirmation, and reports progress. */
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec, VerbContext } from '#core/node/command-line/verb.ts';
@@ -15,13 +15,13 @@ export const writeOptions: readonly OptionSpec[] = [
   { flags: '--confirm <device>', text: 'confirm the device of --write without a prompt, for scripts' },
 ];
 
-/** How often progress is told where there is no terminal to draw on. */
+/** The progress interval without a terminal. */
 const STEP_PERCENT = 10;
 
-/** The cause of the one refusal that is the card's fault, and no slip of the person. */
+/** Marks the only refusal that is caused by the card and not by the user. */
 export const TOO_SMALL = 'the card is too small';
 
-/** Judge the device and have it confirmed; gives back what writes a disk file to it. */
+/** Checks the device and asks for confirmation. Returns a function that writes a disk image to it. */
 export async function writeCard(
   path: string,
   bytes: number,

@@ -23,10 +23,10 @@ import { findSponsor } from './colonize.ts';
 import { viaOption } from './options.ts';
 import { makeWorkbench, type Workbench } from './workbench.ts';
 
-/** The image or the card is at fault: of these the mesh is told. */
+/** Faults of the image or the card, which are reported to the mesh. */
 const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
 
-/** What belongs to `--personalise`. */
+/** The options of `--personalise`. */
 export const cardOptions: readonly OptionSpec[] = [
   { flags: '--personalise <image>', text: 'an image file, or the mounted boot folder of a card: roboNet, or Raspberry Pi OS from November 2025 on' },
   ...seedOptions,
@@ -44,13 +44,13 @@ interface Bench extends Workbench {
   readonly sponsor: () => Promise<Sponsor>;
 }
 
-/** Make them all; with a device, exactly one. */
+/** Makes one card per seed. With a device there must be exactly one. */
 export async function makeCards(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const image = invocation.text('personalise') ?? '';
   // On Windows, `E:` alone means the working directory of that drive.
   if (existsSync(image) && (await stat(image)).isDirectory()) return personaliseFolder(resolve(image.replace(/^[a-z]:$/i, '$&/')), invocation, context);
-  // A slip of the person is no news for the mesh.
+  // A user's mistake is not reported to the mesh.
   await expectImage(image);
   if (process.platform !== 'linux')
     throw new Fault('RN-PROV-071', 'an image file can be personalised only on Linux', {
@@ -94,7 +94,7 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   }
 }
 
-/** Whoever waits for these boards learns why they will not come. Where no member is at hand that is said, and the fault stays the one that counts. */
+/** Tells the mesh why these boards will not join. If no member is reachable, that is noted, and the original fault is still the result. */
 async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { sponsor, context, live }: Bench): Promise<void> {
   live.clear();
   const boards = `${seeds[0]?.name ?? 'a board'}${seeds.length > 1 ? ` and ${String(seeds.length - 1)} more` : ''}`;
@@ -116,7 +116,7 @@ async function makeCard(plain: Seed, place: string, bench: Bench): Promise<objec
   const disk = join(work, `${name}.img`);
   const isWritten = invocation.text('write') !== undefined;
   const plan = await planCard(await imagePartition(master), plain);
-  // A device that cannot be used is said before a member is asked for anything.
+  // Check the device before requesting an invitation.
   const write = isWritten ? await writeCard(place, (await stat(master)).size, bench) : null;
   const admission = await withInvitation(plan, bench, async (invited) => {
     await useTool(['cp', '--sparse=auto', '--reflink=auto', master, disk], { signal: context.signal });

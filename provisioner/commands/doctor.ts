@@ -1,4 +1,4 @@
-/** `provision doctor`: is everything here that a colonization needs? Looks at this machine only; changes nothing. */
+/** `provision doctor`: checks that this machine has what provisioning needs. Changes nothing. */
 import { join } from 'node:path';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -21,7 +21,7 @@ interface Finding {
   readonly text: string;
 }
 
-/** Look at everything, print it, and exit 1 when something would stop a colonization. */
+/** Prints all findings, and exits 1 if one would prevent provisioning. */
 export async function doctor(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const home = homeFolder(context.env);
   const findings = [

@@ -27,7 +27,6 @@ const buildOptions: readonly OptionSpec[] = [
   { flags: '--recipes <folder>', text: 'use the recipes in this folder instead of the bundled ones' },
 ];
 
-/** The verb. */
 export const imageVerb: VerbSpec = {
   name: 'image',
   summary: 'build an image, or make cards that join the mesh on first boot',
@@ -107,7 +106,7 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   return EXIT.ok;
 }
 
-/** The other kind of machine that the image is to start, only to warn. */
+/** The recipe of the other kind of machine, which this image boots only to show a warning. */
 function warnedRecipe({ boot }: Recipe, invocation: Invocation): Recipe | undefined {
   if (boot !== 'grub' || invocation.flag('onlyPc')) return undefined;
   return findRecipes(invocation.text('recipes') ?? null).find((other) => other.boot === 'raspberry-pi');

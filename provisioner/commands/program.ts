@@ -1,4 +1,4 @@
-/** The command line of `provision` as data, and which code answers what. */
+/** The command table of `provision`. */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -16,7 +16,7 @@ import { hostsOf } from './targets.ts';
 import { watchLan } from './watch.ts';
 import { makeWorkbench } from './workbench.ts';
 
-/** Time to take back what was begun after Ctrl-C: the undo of an installation on a slow host. */
+/** Time to roll back an installation on a slow host after Ctrl-C. */
 const cleanUpMsMax = 60_000;
 
 export const program: ProgramSpec = {
@@ -132,7 +132,7 @@ async function run(invocation: Invocation, context: VerbContext): Promise<ExitCo
   return await colonize(hosts, invocation, context, bench);
 }
 
-/** `provision doctr` names a host; that is said, since it may have been meant for the verb. */
+/** Points out a host name that resembles a command, as in `provision doctr`. */
 function sayVerbsMeant(hosts: readonly string[], { output }: VerbContext): void {
   for (const host of hosts) {
     const meant = /^[a-z]+$/.test(host) ? nearest(host, [...(program.verbs ?? []).map((verb) => verb.name), 'help']) : undefined;

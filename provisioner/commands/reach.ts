@@ -1,6 +1,6 @@
 /**
- * From what the command line says about logging in to hosts that can be connected to: options, ~/.ssh/config, secrets
- * from files or the person, host keys. Secrets live in this object only.
+ * Turns login options into connectable hosts, using ~/.ssh/config, secrets from files or prompts, and the host-key policy. Secrets are held only in this
+ * object.
  */
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -48,7 +48,7 @@ export function reachOptions(invocation: Invocation, personPresent: boolean): Re
     sudoPasswordFile: invocation.text('sudoPasswordFile') ?? null,
     askSudoPassword: invocation.flag('askSudoPassword'),
     transport: TRANSPORTS.find((name) => name === invocation.text('transport')) ?? 'auto',
-    // Nobody to compare a fingerprint means that only known keys may pass.
+    // Without a user to compare fingerprints, accept only known keys.
     hostKeys: mode === 'accept-new' || mode === 'strict' || mode === 'ask' ? mode : personPresent ? 'ask' : 'strict',
   };
 }
@@ -126,13 +126,13 @@ export class Reach {
     return this.#asker.secret(`sudo password on ${host.label}`);
   }
 
-  /** It can be read once; a second host that needs it gets the same text. */
+  /** Standard input can be read only once, so later hosts get the same text. */
   #standardInput(): string {
     this.#inputText ??= readSecretText('-');
     return this.#inputText;
   }
 
-  /** Ten hosts, one question. */
+  /** Asks a question once for all hosts. */
   #once(key: string, ask: () => Promise<string | null>): Promise<string | null> {
     const asked = this.#shared.get(key) ?? ask();
     this.#shared.set(key, asked);
@@ -140,7 +140,7 @@ export class Reach {
   }
 }
 
-/** First line of a file, or of standard input for `-`; fewer surprises than "the whole file with its newline". */
+/** The first line of a file, or of standard input for `-`, without its newline. */
 function readSecret(file: string, standardInput: () => string): string {
   const parsed = parsePassword(file === '-' ? standardInput() : readSecretText(file));
   if (parsed.kind === 'problem') throw new Fault('RN-PROV-007', `${nameOf(file)} ${parsed.why}`);

@@ -1,4 +1,4 @@
-/** `provision --scan`: show the LAN while it is being looked at, let the person choose, and colonize what was chosen. */
+/** `provision --scan`: shows the LAN while it is scanned, lets the user choose hosts, and provisions them. */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -35,7 +35,7 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
       if (bench.live.enabled) bench.live.show(['', ...scanLines(rows, output.notePalette), '', output.notePalette.dim('looking …')]);
       else if (!invocation.flag('yes') || output.verbose)
         for (const row of rows) {
-          // Without a terminal a line appears when a machine is first seen to be something, and again when that changes.
+          // Without a terminal, print a line when a machine is first classified and whenever that changes.
           if (shown.get(row.address) !== row.standing && row.standing !== 'unreachable') output.note(scanPlainLine(row));
           shown.set(row.address, row.standing);
         }
@@ -80,7 +80,7 @@ async function choose(candidates: readonly HostRow[], bench: Workbench): Promise
   return candidates.filter((row) => chosen?.includes(row.address) === true);
 }
 
-/** "Enters login": asked once where nothing else says it. */
+/** Asks once for the login name, unless it is already configured. */
 async function loginName(chosen: readonly HostRow[], invocation: Invocation, bench: Workbench): Promise<string | null> {
   if (invocation.text('user') !== undefined || !bench.asker.present) return null;
   const first = chosen[0];
@@ -88,7 +88,7 @@ async function loginName(chosen: readonly HostRow[], invocation: Invocation, ben
   return await bench.asker.text('Log in as which user?', chosen.every((row) => row.maker === 'Raspberry Pi') ? 'pi' : usual);
 }
 
-/** Connected to by address: a name from the network is a label and nothing more. */
+/** Connect by address. A name from the network is only a label. */
 export function hostOfRow(row: HostRow, user: string | null): NamedHost {
   return { label: row.name ?? row.address, host: row.address, user, port: row.sshPort === 22 ? null : row.sshPort, passwordFile: null, sudoPasswordFile: null };
 }
@@ -113,7 +113,7 @@ async function ownMesh(): Promise<{ readonly tag: string | null; readonly arch: 
   };
 }
 
-/** How the search was done; with nothing found, also what to check. */
+/** Describes how the scan was done and, if nothing was found, what to check. */
 function aboutScan(result: ScanResult): readonly string[] {
   const used = result.interfaces.filter((verdict) => verdict.used);
   const passed = result.interfaces.filter((verdict) => !verdict.used);

@@ -1,4 +1,4 @@
-/** Which hosts a command line speaks of: arguments, an inventory, or both. */
+/** The hosts of a command line: its arguments, an inventory, or both. */
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { loadInventory } from '#provisioner/inventory/load-inventory.ts';

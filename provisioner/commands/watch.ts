@@ -1,4 +1,4 @@
-/** `provision --watch`: the appliance. Looks at the LAN again and again, and makes members of new machines as far as its owner's policy goes. */
+/** `provision --watch`: scans the LAN repeatedly, and provisions the new machines that the owner's policy allows. */
 import { dirname, join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -40,7 +40,7 @@ export async function watchLan(invocation: Invocation, context: VerbContext, ben
   return EXIT.interrupted;
 }
 
-/** A password would be told to every machine that comes along, or that takes the name of one that was invited; a key is not. */
+/** A password would be revealed to every machine that appears, or that takes an invited one's name. A key is not. */
 function refusePasswords(invocation: Invocation): void {
   const given =
     ['passwordFile', 'sudoPasswordFile'].some((name) => invocation.text(name) !== undefined) ||
@@ -52,7 +52,7 @@ function refusePasswords(invocation: Invocation): void {
     });
 }
 
-/** One appliance; says each thing once. */
+/** The state of the appliance. It reports each event once. */
 class Watch {
   readonly #invocation: Invocation;
   readonly #context: VerbContext;
@@ -77,7 +77,7 @@ class Watch {
     this.#memory = memory ?? new Map();
   }
 
-  /** Look once, and take in who may be. What goes wrong is told, and ends nothing but a single look. */
+  /** Scans once and provisions the allowed machines. An error is reported, and ends only this round. */
   async look(): Promise<void> {
     const kept: Session[] = [];
     try {
@@ -108,7 +108,7 @@ class Watch {
     }
   }
 
-  /** How to log in to a machine that is to be adopted now; null for the others. */
+  /** The login for a machine that should be provisioned now; null for others. */
   async #judge(row: HostRow): Promise<NamedHost | null> {
     const key = keyOf(row);
     if (row.standing === 'pending') this.#say(key, row, 'pending', `${row.because}; \`robonet requests\` shows it`);

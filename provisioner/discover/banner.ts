@@ -1,4 +1,4 @@
-/** What an SSH server says of itself before anybody logs in (RFC 4253 §4.2): enough to guess the operating system. Pure. */
+/** Guesses the operating system from an SSH server's banner (RFC 4253 §4.2). */
 
 const debianNames = new Map([
   ['13', 'trixie'],

@@ -1,7 +1,6 @@
 /**
- * The merge machine of a scan: sightings in, one row per machine out. Pure: no clock, no network. Several sources speak of
- * one machine under different addresses; what ties addresses together is the MAC address, or one agent's fingerprint.
- * Host names do not: four boards may all be called "raspberrypi".
+ * Merges a scan's sightings into one row per machine. Addresses are grouped by MAC address or agent fingerprint, never by host name: four boards may all be
+ * called "raspberrypi".
  */
 import { osOfBanner } from './banner.ts';
 import { makerOf } from './maker.ts';
@@ -62,7 +61,7 @@ export class SightingMerge {
     return [...this.#known.keys()];
   }
 
-  /** Whether the SSH port of an address is still a question, and which port it is. */
+  /** The SSH port of an address that still needs probing; otherwise null. */
   sshPortToLook(address: string): number | null {
     const host = this.#known.get(address);
     return host !== undefined && host.banner === null && host.noSsh === null ? host.sshPort : null;

@@ -1,4 +1,4 @@
-/** What a machine that waits to be let in says of itself, as a line for people: why, what to do, which machine it is. Pure. */
+/** Describes a machine that waits to join: the reason, the next step, and which machine it is. */
 import { formatBytes } from '#core/terminal/size.ts';
 import type { AgentProperties, PendingProperties } from './mdns/txt.ts';
 

@@ -1,7 +1,4 @@
-/**
- * The scan: several sources feed the merge machine until the time is over or nothing new comes. It asks by multicast,
- * reads the neighbour table and looks at SSH ports; it changes nothing anywhere and logs into nothing.
- */
+/** Scans the LAN by mDNS, the neighbour table and SSH banners, until the time is up or nothing new appears. It changes nothing and logs in nowhere. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { sessionHere } from '#provisioner/ssh/here.ts';
 import { isOnInterface, type InterfaceVerdict } from '#provisioner/network/interfaces.ts';
@@ -40,22 +37,21 @@ export interface ScanResult {
   readonly milliseconds: number;
 }
 
-/** A household's switch does not notice this; an intrusion detector may, so it is only done when asked for. */
+/** An intrusion detector may notice a sweep, so it runs only on request. */
 const sweepPerSecond = 150;
 const sweepOpenMax = 256;
-/** Hosts somebody has already heard of are looked at more politely still. */
+/** Known hosts are probed at a lower rate. */
 const knownPerSecond = 50;
 const knownOpenMax = 32;
 const tickMs = 250;
 const neighbourIntervalMs = 1_000;
-/** Nothing new for this long, and nothing under way: the list is complete. */
+/** The scan ends when nothing is pending and nothing new has appeared for this long. */
 const quietMs = 2_500;
 const leastMs = 4_000;
 const questionsPerPacket = 32;
 const packetGapMs = 40;
 const types = [ROBONET_SERVICE, '_ssh._tcp', '_workstation._tcp'];
 
-/** Look at the LAN. */
 export async function scan(options: ScanOptions): Promise<ScanResult> {
   const interfaces = await localInterfaces();
   const began = performance.now();
@@ -70,7 +66,7 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   const problems = new Set<string>();
   let changedAt = performance.now();
   const known = new SshLooker({ perSecond: knownPerSecond, openMax: knownOpenMax, onSighting: (sighting) => take(sighting) });
-  // A sweep asks addresses nobody has heard of: only those that answer become rows.
+  // A sweep probes unknown addresses, and lists only those that answer.
   const sweep = new SshLooker({
     perSecond: sweepPerSecond,
     openMax: sweepOpenMax,
@@ -103,7 +99,7 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
       if (now - neighboursAt >= neighbourIntervalMs) {
         neighboursAt = now;
         (await readNeighbours(here)).forEach(take);
-        // Neighbours of networks too large to ask through are asked for one by one.
+        // In networks too large to query in full, look up the known neighbours' names individually.
         const nameless = merge.addresses().filter((address) => !merge.hasName(address) && !reversed.has(address));
         nameless.forEach((address) => reversed.add(address));
         if (nameless.length > 0) browser.query(nameless.slice(0, questionsPerPacket).map((address) => ({ name: reverseName(address), type: 'PTR' })));
@@ -129,14 +125,14 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   };
 }
 
-/** A board that got no address from the network gives itself one, which nobody here reaches; it can still be heard, and say what it lacks. */
+/** A board without a DHCP lease uses a link-local address. It is unreachable from here, but its announcement still shows the problem. */
 function isStrandedAgent(sighting: Sighting): boolean {
   return sighting.kind === 'service' && sighting.agent !== null && sighting.address.startsWith('169.254.');
 }
 
 /**
- * A stock Debian or Raspberry Pi OS announces no service at all, but its responder answers for its own address: so every
- * address of the subnet is asked for by name, in a few multicast packets. No machine is connected to by this.
+ * Stock Debian and Raspberry Pi OS announce no service, but answer reverse lookups for their own address. So this queries every address of the subnet, in a few
+ * multicast packets, without connecting to any.
  */
 async function askNames(browser: MdnsBrowser, subnets: readonly Subnet[], signal: AbortSignal): Promise<void> {
   for (let round = 0; round < 2; round += 1) {

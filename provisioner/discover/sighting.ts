@@ -1,7 +1,6 @@
-/** What the sources of a scan report, and what a scan makes of it. Everything here is hearsay from the network. */
+/** The sightings that a scan's sources report, and the rows merged from them. All of it is unauthenticated. */
 import type { AgentProperties } from './mdns/txt.ts';
 
-/** One observation by one source. */
 export type Sighting =
   /** Anything at all was heard from this address. */
   | { readonly kind: 'heard'; readonly address: string }
@@ -18,7 +17,7 @@ export type Sighting =
   | { readonly kind: 'ssh'; readonly address: string; readonly banner: string }
   | { readonly kind: 'no-ssh'; readonly address: string; readonly why: 'refused' | 'silent' | 'not-ssh' };
 
-/** What a machine is to the person who scans. */
+/** A machine's classification in a scan. */
 export type Standing = 'member' | 'foreign' | 'pending' | 'candidate' | 'unreachable';
 
 /** One machine, put together from all its sightings. */
@@ -27,7 +26,7 @@ export interface HostRow {
   readonly address: string;
   readonly addresses: readonly string[];
   readonly standing: Standing;
-  /** Why it stands there, as a sentence fragment. */
+  /** The reason for its classification, as a sentence fragment. */
   readonly because: string;
   readonly name: string | null;
   readonly mac: string | null;

@@ -1,7 +1,4 @@
-/**
- * A look at an SSH port: connect, read the banner the server sends by itself, hang up. Nothing is sent, no login is
- * tried; the server notes at most "connection closed". Bounded in number and rate.
- */
+/** Reads the banner of an SSH port and disconnects. Nothing is sent, so the server logs at most "connection closed". Concurrency and rate are limited. */
 import { connect } from 'node:net';
 import { bannerIn } from './banner.ts';
 import type { Sighting } from './sighting.ts';
@@ -10,7 +7,7 @@ import type { Sighting } from './sighting.ts';
 export const lookTimeoutMs = 2_500;
 const bannerBytesMax = 4_096;
 
-/** What one port says. */
+/** Reads one port's banner. */
 export function lookAtSsh(address: string, port: number, timeoutMs: number = lookTimeoutMs): Promise<Sighting> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
@@ -34,7 +31,7 @@ export function lookAtSsh(address: string, port: number, timeoutMs: number = loo
   });
 }
 
-/** Looks one after another at a bounded rate, a bounded number at the same time. */
+/** Probes SSH ports with limited rate and concurrency. */
 export class SshLooker {
   readonly #onSighting: (sighting: Sighting) => void;
   readonly #perSecond: number;
@@ -60,7 +57,7 @@ export class SshLooker {
     this.#next();
   }
 
-  /** Nothing waits and nothing is open. */
+  /** Whether no probe is queued or running. */
   get idle(): boolean {
     return this.#open === 0 && this.#queue.length === 0;
   }

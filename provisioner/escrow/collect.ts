@@ -1,7 +1,4 @@
-/**
- * Taking the next key from a device into escrow: it is on this machine's disk before the device deletes its own copy, so a
- * cable pulled at any moment leaves the key in at least one place.
- */
+/** Moves a device's next key into escrow. It is stored here before the device deletes it, so an interruption always leaves at least one copy. */
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { agentCommand } from '#provisioner/target/paths.ts';
@@ -11,7 +8,7 @@ import { type EscrowStore, escrowPlace } from './escrow-store.ts';
 
 const agentTimeoutMs = 30_000;
 
-/** What was taken, and where it lies. */
+/** A collected key and its file. */
 export interface Collected {
   readonly path: string;
   readonly name: string;
@@ -22,7 +19,7 @@ export interface Collected {
 
 const documentSchema = z.looseObject({ type: z.literal('robonet-identity'), aid: z.string() });
 
-/** Take it. `root` may use the agent's socket. */
+/** Collects the key. `root` must be allowed to use the agent's socket. */
 export async function collectNextKey(
   root: Session,
   store: EscrowStore,

@@ -30,7 +30,7 @@ export interface EscrowFile extends IdentityDocument {
 export type EscrowEntry =
   { readonly kind: 'escrow'; readonly path: string; readonly file: EscrowFile } | { readonly kind: 'damaged'; readonly path: string; readonly why: string };
 
-/** How this machine is called in the device's own note of where its key went. */
+/** The location that the device records for its escrowed key. */
 export function escrowPlace(): string {
   return `provision on ${hostname()}`;
 }
@@ -63,7 +63,7 @@ export class EscrowStore {
       .sort((a, b) => (labelOf(a) < labelOf(b) ? -1 : 1));
   }
 
-  /** The file that a person means by name, host, fingerprint or identity. */
+  /** Finds a file by name, host, fingerprint or identity. */
   find(typed: string): EscrowFile & { readonly path: string } {
     const found = this.#matching(typed);
     const [entry, second] = found;
@@ -87,7 +87,7 @@ export class EscrowStore {
     return { destination, fingerprint: file.fingerprint };
   }
 
-  /** Judge what a device handed over, without writing; the digest by which the device knows the key. */
+  /** Validates a device's document without storing it, and returns it with the digest by which the device knows the key. */
   judge(document: unknown): { readonly document: IdentityDocument & { readonly nextKey: string }; readonly digest: string } {
     const read = readIdentityDocument(this.#crypto, document);
     if (typeof read === 'string') throw new Fault('RN-PROV-062', `the device sent invalid data: ${read}`);
@@ -100,7 +100,7 @@ export class EscrowStore {
     return { document: { ...given, nextKey: given.nextKey }, digest };
   }
 
-  /** Keep it: on the disk and read back when this returns. An earlier file of the identity is replaced, a later one never. */
+  /** Stores the document durably and reads it back. It replaces the identity's file of an earlier rotation, never that of a later one. */
   keep(document: IdentityDocument & { readonly nextKey: string }, host: string, now: number, destination?: string): string {
     const path = join(this.folder, `${document.aid}.json`);
     const before = this.#names().includes(`${document.aid}.json`) ? this.#read(path) : null;
@@ -109,7 +109,7 @@ export class EscrowStore {
     const file: EscrowFile = { ...document, host, destination, escrowedAt: now };
     ensureDirectory(this.folder);
     replaceFile(path, utf8(`${JSON.stringify(file, undefined, 1)}\n`));
-    // The device deletes its only copy on our word.
+    // The device deletes its only copy once this succeeds.
     const kept = this.#read(path);
     if (kept.kind !== 'escrow' || kept.file.nextKey !== document.nextKey)
       throw new Fault('RN-PROV-062', `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'it contains another key'}`, {

@@ -1,9 +1,9 @@
-/** The next key of a new member goes into escrow here. It is a member already, so nothing that goes wrong takes that back. */
+/** Moves a new member's next key into escrow. A failure here does not undo the membership. */
 import { isFault } from '#core/errors/fault.ts';
 import type { HostRun } from '#provisioner/execute/run.ts';
 import { collectNextKey } from '#provisioner/escrow/collect.ts';
 
-/** Take it, or say in the recap why it is still on the device. */
+/** Collects the key, or adds a warning that it is still on the device. */
 export async function escrowNextKey(run: HostRun): Promise<void> {
   if (run.escrow === null || run.joined === null) return;
   try {

@@ -45,7 +45,7 @@ async function enter(run: HostRun, argv: readonly string[], manifest: Manifest |
   }
 }
 
-/** The host says who it is, the sponsor says whom it sees: the same fingerprint, in the same mesh, and alive. */
+/** Checks that the host and the sponsor report the same fingerprint and mesh, and that the sponsor sees the host online. */
 export async function confirmMembership(run: HostRun): Promise<void> {
   const deadline = performance.now() + confirmTimeoutMs;
   let last = 'no response from the host or the inviting member';

@@ -11,7 +11,7 @@ import type { AgentInvitation, AgentStatus, Reply } from '#provisioner/sponsor/a
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import type { Command, CommandResult, Session } from '#provisioner/ssh/session.ts';
 
-/** Facts for the screen; the deciding is done elsewhere. */
+/** Progress events, for display only. */
 export type Progress =
   | { readonly kind: 'step'; readonly step: Step; readonly index: number; readonly count: number }
   | { readonly kind: 'sent'; readonly bytes: number; readonly bytesAll: number; readonly bytesPerSecond: number }
@@ -30,14 +30,14 @@ export interface HostRun {
   /** `host:port` of the sponsor as the target can reach it. */
   readonly peers: readonly string[];
   readonly openImage: (image: AgentImage) => Readable;
-  /** Looks at the host again: whether it is still what the plan was made for. */
+  /** Inspects the host again, and returns whether the plan still applies. */
   readonly isAsPlanned: () => Promise<boolean>;
   readonly report: (progress: Progress) => void;
   readonly signal: AbortSignal;
 
   /** Where next keys are kept on this machine; null to leave them on the devices. */
   readonly escrow: EscrowStore | null;
-  /** For the recap: what is not as it should be although the host is a member. */
+  /** Warnings for the recap about a host that did become a member. */
   readonly warnings: string[];
 
   /** Set by open-staging, cleared by close-staging. */
@@ -54,7 +54,7 @@ export interface HostRun {
   escrowed: Collected | null;
 }
 
-/** The staging folder; that there is one is promised by the plan's contracts. */
+/** The staging folder, which the plan's order guarantees to exist. */
 export function stagingOf(run: HostRun): string {
   if (run.staging === null) throw new Fault('RN-PROV-021', `the staging folder on ${run.label} is not open`);
   return run.staging;
@@ -70,7 +70,7 @@ export function runScript(
   return run.target.run({ signal: run.signal, ...more, argv: ['sh', '-c', script, 'robonet-provision', ...parameters] });
 }
 
-/** The same, when anything but success is a fault. */
+/** Like {@link runScript}, but throws unless it succeeds. */
 export async function mustRun(
   run: HostRun,
   what: string,

@@ -8,7 +8,7 @@ import { stagingPrefix } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 
-/** Make the folder and start its guard. Only from then on is the host this run's alone, so what was seen before is checked. */
+/** Creates the folder and starts its guard. The run has exclusive use of the host only from then on, so it checks the inspection again. */
 export async function openStaging(run: HostRun): Promise<void> {
   const result = await runScript(run, openStagingScript, [stagingPrefix, String(guardPatienceSeconds), guardScript, rollbackScript]);
   if (result.exitCode === OCCUPIED_EXIT) throw new Fault('RN-PROV-037', `another run is provisioning ${run.label}`, { retry: 'now' });
@@ -20,7 +20,7 @@ export async function openStaging(run: HostRun): Promise<void> {
   if (!(await run.isAsPlanned())) throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
 }
 
-/** Wait until nobody else works on the host; what it is can only be told afterwards. */
+/** Waits until no other run is working on the host, whose state is reliable only afterwards. */
 export async function awaitOthers(
   root: Session,
   paths: readonly string[],
@@ -29,10 +29,7 @@ export async function awaitOthers(
   await clearLeftovers({ kind: 'clear-leftovers', paths }, { label, signal, report, target: root });
 }
 
-/**
- * Wait for guards that still watch over an earlier run's folder (they end by themselves once that run is silent), and
- * take back folders whose guard died with its machine.
- */
+/** Waits for the guards of earlier runs, which exit once their run is silent, and rolls back folders whose guard died in a reboot. */
 export async function clearLeftovers(step: StepOf<'clear-leftovers'>, run: Pick<HostRun, 'label' | 'signal' | 'report' | 'target'>): Promise<void> {
   const deadline = performance.now() + leftoverWaitMs;
   for (const path of step.paths) {

@@ -1,13 +1,11 @@
 /**
- * The fixed POSIX sh scripts that run on a target (as root). They take parameters, never text pasted into them.
+ * The fixed POSIX sh scripts that run on a target as root. They take parameters; no text is interpolated.
  *
- * The staging folder protects the target from us: before a step acts it puts its undo script into `undo/`, and a guard
- * process there, which nothing but silence can trigger, runs those scripts backwards when the lease is not renewed. So a
- * cable pulled at any moment leaves no trace, and nobody has to come back for it. The one moment that decides between
- * "no trace" and "working node" is `mkdir verdict`: exactly one of join and guard can make that folder.
+ * Before a step acts, it writes its undo script to `undo/` in the staging folder. A guard process there runs those scripts in reverse if the lease is not
+ * renewed, so a lost connection leaves no trace. `mkdir verdict` is the commit point: only one of the join and the guard can create that folder.
  */
 
-/** `$1` the folder. Runs the undo scripts backwards and removes the folder; only the folder when the join had won. */
+/** `$1` the folder. Runs the undo scripts in reverse, unless the join has committed, and removes the folder. */
 export const rollbackScript = `
 dir=$1; cd /
 [ -d "$dir" ] || exit 0
@@ -40,8 +38,8 @@ done
 export const OCCUPIED_EXIT = 17;
 
 /**
- * `$1` prefix, `$2` patience, `$3` guard script, `$4` rollback script. Prints the folder made. Two runs never go on together: each has its guard alive
- * before it looks for the other's, so at least the later one sees the earlier, and whoever sees another steps back.
+ * `$1` prefix, `$2` patience, `$3` guard script, `$4` rollback script. Prints the new folder. Each run starts its guard before it looks for another's, so of
+ * two concurrent runs at least one sees the other and backs off.
  */
 export const openStagingScript = `
 set -eu; umask 022
@@ -67,8 +65,8 @@ printf '%s\\n' "$dir"
 `;
 
 /**
- * `$1` another run's folder. Takes it back, or exits as occupied while its guard lives. A folder that names no guard may be in the making or
- * in the removing, and is given the time that `openStagingScript` gives its guard.
+ * `$1` another run's folder. Rolls it back, or exits as occupied while its guard is alive. A folder without a guard may be half created or half removed, so it
+ * gets the time that `openStagingScript` allows a guard to start.
  */
 export const clearLeftoverScript = `
 tries=0
@@ -79,7 +77,7 @@ kill -0 "$guard" 2>/dev/null && exit ${String(OCCUPIED_EXIT)}
 rm -rf "$1"
 `;
 
-/** `$1` the folder, `$2` a new number. Fails when the folder is gone: then the target has taken everything back. */
+/** `$1` the folder, `$2` a new number. Fails if the target has rolled back. */
 export const leaseScript = `[ -d "$1" ] && [ ! -e "$1/verdict/rollback" ] && echo "$2" > "$1/lease"`;
 
 /** `$1` the folder, `$2` gzip or zstd; the compressed agent on stdin. The pid is noted so that a stuck writer can be ended by the guard. */
@@ -135,5 +133,5 @@ exit $code
 /** `$1` the folder, `$2` the file; content on stdin. */
 export const depositScript = `umask 077; cat > "$1/$2"`;
 
-/** `$1` the folder. Takes back even a completed join: both ends could not be made to agree. */
+/** `$1` the folder. Rolls back even a completed join, when the host and the sponsor disagree. */
 export const revertScript = `rm -f "$1/done"; rm -rf "$1/verdict"; exec sh "$1/rollback.sh" "$1"`;

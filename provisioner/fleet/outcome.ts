@@ -21,7 +21,7 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
   | { readonly kind: 'failed'; readonly fault: Fault }
 );
 
-/** One bad host has its own exit code; several hosts share 0 (all well), 1 (none) and 2 (some). */
+/** A single host's failure keeps its exit code. For several hosts: 0 if all succeeded, 1 if none, 2 if some. */
 export function exitOf(outcomes: readonly HostOutcome[]): ExitCode {
   const failed = outcomes.filter((outcome) => outcome.kind === 'failed');
   if (failed.length === 0) return EXIT.ok;

@@ -1,6 +1,6 @@
 /**
- * From a base to a finished image: a copy of its disk, with the agent, its unit and the recipe's files put into the file systems
- * where they lie. Needs no rights, no mounts and no emulation, and gives the same bytes for the same parts.
+ * Builds an image by copying a base disk and writing the agent, its unit and the recipe's files into its file systems. It needs no privileges, mounts or
+ * emulation, and is reproducible.
  */
 import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ export interface AssembleOptions {
   readonly base: string;
   /** The agent's executable for the image's processor. */
   readonly agent: string;
-  /** The seed that lies in the image until somebody writes another. */
+  /** The default seed in the image. */
   readonly seed: string;
   readonly output: string;
 }
@@ -29,7 +29,7 @@ export interface AssembleOptions {
 /** Where the agent's own unit goes. */
 const UNIT_PATH = '/etc/systemd/system/robonet.service';
 
-/** A fault where this executable would not run on the recipe's boards, which could not say why. */
+/** Throws if the executable is for another processor, which a board could not report. */
 export async function expectAgentFor({ id, architecture }: Recipe, agent: string): Promise<void> {
   const file = await open(agent);
   try {
@@ -41,10 +41,9 @@ export async function expectAgentFor({ id, architecture }: Recipe, agent: string
   }
 }
 
-/** Write the image. */
 export async function assemble({ recipe, base, agent, seed, output }: AssembleOptions): Promise<void> {
   await useTool(['cp', '--sparse=auto', '--reflink=auto', base, output]);
-  // Plain FAT32: the start code in a Raspberry Pi 3 passes over a partition of UEFI's own type, while a UEFI takes either.
+  // Use the plain FAT32 type: a Raspberry Pi 3's boot code skips an EFI system partition, while UEFI accepts either.
   await useTool(['sfdisk', '--quiet', '--no-reread', '--no-tell-kernel', '--part-type', output, '1', 'c']);
   const work = await mkdtemp(join(tmpdir(), 'robonet-image-'));
   try {

@@ -1,6 +1,6 @@
 /**
- * The part of an image that takes long: a Debian system with the kernel and start-up files of its boards, laid out on a disk. Made
- * once by `mmdebstrap` from Debian's packages alone, kept under the hash of what it was made from, and only copied afterwards.
+ * The slow part of an image: a Debian system with its boards' kernel and boot files, laid out on a disk. `mmdebstrap` builds it once from Debian packages, and
+ * it is cached under the hash of its inputs.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { useTool } from './tools.ts';
 /** Bump when the code below changes what ends up in the system. */
 const REVISION = 3;
 const BUILD_MS_MAX = 3 * 3_600_000;
-/** The unpacked system is looked through twice; memory gives its files back in the same order on every machine. */
+/** The unpacked system is traversed twice, and tmpfs lists files in the same order on every machine. */
 const MEMORY = '/dev/shm';
 const UNPACKED_BYTES_MAX = 2.5 * 1024 ** 3;
 
@@ -29,7 +29,6 @@ export interface BaseOptions {
   readonly signal: AbortSignal;
 }
 
-/** A finished base. */
 export interface Base {
   /** The disk: boot partition and root file system without anything of ours. */
   readonly disk: string;
@@ -42,7 +41,7 @@ export function imageCache(): string {
   return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'robonet', 'images');
 }
 
-/** What a base is made from, as one short word. */
+/** The cache key of a base. */
 export function baseKey(recipe: Recipe, mirror: string | null): string {
   const { architecture, debian, backports, date, packages, boot, boards } = recipe;
   const inputs = { REVISION, architecture, debian, backports, date, packages, boot, boards, base: [...recipe.base], mirror };
@@ -98,11 +97,11 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
     join(work, 'system.tar'),
     ...(mirror === null ? [] : [mirror]),
   ];
-  // Long builds complain somewhere in the middle and then clean up at length: all of it is kept until the next one.
+  // Errors of a long build are buried in its output, so keep the whole log until the next build.
   const log = join(imageCache(), `${recipe.id}.log`);
   try {
     const logged = ['sh', '-c', 'log=$1; shift; "$@" > "$log" 2>&1', 'sh', log, 'setpriv', '--pdeathsig', 'TERM', ...argv];
-    // In memory nothing waits for a disk after every single file.
+    // Build in tmpfs to avoid a disk sync after every file.
     const env = { SOURCE_DATE_EPOCH: String(secondsOf(recipe.date)), ...(place === MEMORY ? { TMPDIR: MEMORY } : {}) };
     await useTool(logged, { timeoutMs: BUILD_MS_MAX, signal, env });
   } catch (error) {
@@ -114,10 +113,10 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
   for (const folder of [before, join(work, STAND_INS)]) await rm(folder, { recursive: true, force: true });
 }
 
-/** Empty host keys keep the SSH package from making some, which takes minutes under emulation and would be everybody's. */
+/** Empty host keys keep the SSH package from generating some, which takes minutes under emulation and would give all boards the same keys. */
 const prepareScript = `mkdir -p "$1/boot/firmware" "$1/etc/ssh"; for kind in rsa ecdsa ed25519; do : > "$1/etc/ssh/ssh_host_\${kind}_key"; : > "$1/etc/ssh/ssh_host_\${kind}_key.pub"; done`;
 
-/** Debian's signed start programs for UEFI, and for a BIOS the same program made to fit; then their packages have served. */
+/** Installs Debian's signed UEFI boot loaders and a BIOS build of GRUB, then removes their packages. */
 const grubScript = `set -e
 boot="$1/boot/firmware/EFI/BOOT"; config="$1/boot/firmware/EFI/debian"
 mkdir -p "$boot" "$config" "$1/boot/bios"
@@ -128,7 +127,7 @@ chroot "$1" grub-mkimage --format=i386-pc --output=/boot/bios/core.img --prefix=
 printf '%s\\n' 'search --no-floppy --label --set=root robonet-root' 'linux /vmlinuz root=LABEL=robonet-root rootwait fsck.repair=yes console=ttyS0,115200 console=tty0' 'initrd /initrd.img' 'boot' > "$config/grub.cfg"
 chroot "$1" apt-get --quiet --yes --allow-remove-essential purge --autoremove grub-efi-amd64-signed shim-signed grub-pc-bin`;
 
-/** What makes every installed system alike goes: it is made anew on each board. SSH is off until a seed switches it on. */
+/** Removes per-machine files, which each board regenerates. SSH stays off until a seed enables it. */
 const finishScript = `rm -f "$1"/etc/ssh/ssh_host_* "$1"/etc/systemd/system/*.wants/ssh.service "$1/var/lib/systemd/random-seed" "$1/etc/hostname" "$1/etc/resolv.conf"; : > "$1/etc/machine-id"; ln -s ../run/systemd/resolve/stub-resolv.conf "$1/etc/resolv.conf"`;
 
 /** The system as files with their owners; the boot partition's files apart. */

@@ -1,7 +1,6 @@
-/** An archive of the kind that Linux unpacks before it starts ("newc"). Pure: all belongs to root, and bears no time. */
+/** Writes a "newc" cpio archive for an initramfs. All files belong to root and have no timestamps. */
 import { dirname } from 'node:path/posix';
 
-/** One file in it. */
 export interface Packed {
   readonly bytes: Uint8Array;
   readonly executable: boolean;

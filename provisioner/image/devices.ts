@@ -1,4 +1,4 @@
-/** Which disks may be written over, judged from what `lsblk` says. Pure. The live system, mounted disks and fixed ones are refused; people lose files otherwise. */
+/** Decides from `lsblk` which disks may be overwritten. The running system, mounted disks and fixed disks are refused. */
 import * as z from 'zod';
 import { formatBytes } from '#core/terminal/size.ts';
 
@@ -44,7 +44,7 @@ export function readDevices(json: string): readonly BlockDevice[] {
   return answerSchema.parse(JSON.parse(json)).blockdevices;
 }
 
-/** Why this device must not be written to; null where it may. `isAllowedFixed` is a person's word that a reader or disk that looks built in is meant. */
+/** Why the device must not be written; null if it may be. `isAllowedFixed`: the user confirmed a device that looks built in. */
 export function whyNotDevice(device: BlockDevice, bytesNeeded: number, isAllowedFixed: boolean): string | null {
   const { path, type, size, ro, rm, hotplug, tran } = device;
   if (type !== 'disk' && type !== 'loop') return `${path} is not a whole disk; name the disk itself, for example ${path.replace(/p?\d+$/, '')}`;

@@ -1,6 +1,6 @@
 /**
- * How a disk is laid out: 4 MiB for start programs, a FAT partition that every computer can read, and the root file system behind
- * it, which grows on the board. All of it in a plain file: no mounts, no loop devices. Every number that a tool would draw is given.
+ * The disk layout: 4 MiB for boot loaders, a FAT partition that any computer can read, and a root file system that grows on the board. It is built in a plain
+ * file, without mounts or loop devices. All ids are fixed, for reproducibility.
  */
 import { existsSync } from 'node:fs';
 import { open, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
@@ -16,9 +16,9 @@ const SECTOR = 512;
 const PATHS_BYTES_MAX = 64 * MEBIBYTE;
 /** In the first sector; the partition table begins behind it. */
 export const BOOT_CODE_BYTES = 440;
-/** Where the FAT partition begins, in MiB; everything in front of it belongs to the start programs. */
+/** The start of the FAT partition in MiB. The space before it is for boot loaders. */
 export const FAT_AT_MEBIBYTES = 4;
-/** Two kernels with their start-up files, and room for a person's own. */
+/** Enough for two kernels with their boot files, and the user's own files. */
 const FAT_MEBIBYTES = 256;
 /** The agent, and room for the first minutes, until the root file system has the whole card. */
 const ROOM_MEBIBYTES = 256;
@@ -90,13 +90,13 @@ export async function copyToFat(partition: string, folder: string, date: string)
   for (const name of (await readdir(folder)).sort()) await useTool(['mcopy', '-s', '-m', '-o', '-i', partition, join(folder, name), '::/']);
 }
 
-/** No file is younger than the image. */
+/** Clamps all modification times to the image's date. */
 async function setTimes(folder: string, date: string): Promise<void> {
   const seconds = `@${String(secondsOf(date))}`;
   await useTool(['find', folder, '-newermt', seconds, '-exec', 'touch', '--no-dereference', `--date=${seconds}`, '{}', '+']);
 }
 
-/** mke2fs copies when each file was last touched and read here, which nobody can set beforehand: it is set afterwards. */
+/** mke2fs copies change and access times, which cannot be set beforehand, so reset them afterwards. */
 async function settleTimes(partition: string, root: string, date: string): Promise<void> {
   const paths = await useTool(['find', root, '-mindepth', '1', '-printf', '/%P\\n'], { outputBytesMax: PATHS_BYTES_MAX });
   const orders = paths
@@ -106,10 +106,7 @@ async function settleTimes(partition: string, root: string, date: string): Promi
   await changeFiles(partition, orders, date);
 }
 
-/**
- * A BIOS loads the first sector, which loads what lies behind it. Both are made for just these places, so that nothing has to be
- * installed into them. For boards there are none.
- */
+/** Writes GRUB's BIOS boot sector and core image, which are built for exactly these offsets. Board images have none. */
 async function startFromBios(disk: string, folder: string): Promise<void> {
   if (!existsSync(folder)) return;
   const [boot, core] = [await readFile(join(folder, 'boot.img')), await readFile(join(folder, 'core.img'))];

@@ -1,9 +1,9 @@
-/** Packages of a system for another processor bring programs that run while it is made: the kernel has to know an emulator for them. */
+/** Checks that the kernel can emulate the target processor, because packages run their own programs during installation. */
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Recipe } from './recipes.ts';
 import { useTool } from './tools.ts';
 
-/** A fault that says what to install or to switch on, before anything long has begun. */
+/** Throws with what to install or enable, before the long build starts. */
 export async function expectToRun(architecture: Recipe['architecture'], use: typeof useTool = useTool): Promise<void> {
   if (architecture === (process.arch === 'x64' ? 'amd64' : process.arch)) return;
   try {

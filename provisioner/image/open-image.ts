@@ -1,4 +1,4 @@
-/** An image as somebody hands it over, packed or not, made into a plain disk file that may be changed. Whatever is wrong with it is said before anything is written to a card. */
+/** Unpacks or copies a user's image to a plain disk file that may be changed. Errors are reported before any card is written. */
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';

@@ -1,4 +1,4 @@
-/** The two partitions of a card inside a disk file: where they lie, and how the tools change files in them without mounting anything. */
+/** Locates a card's two partitions in a disk file, and edits their files without mounting. */
 import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -46,10 +46,10 @@ export function rootOf(disk: string, rootAt: number): string {
   return `${disk}?offset=${String(rootAt)}`;
 }
 
-/** What debugfs may complain of: folders that are there, files that are not yet. It ends well whatever happened, so its words count. */
+/** The harmless messages of debugfs. It always exits 0, so its output must be checked. */
 const EXPECTED = /^debugfs \d|already exists|File not found by ext2_lookup while trying to resolve filename|^$/;
 
-/** Carry out orders of debugfs on a root file system. */
+/** Runs debugfs commands on a root file system. */
 export async function changeFiles(partition: string, orders: readonly string[], date: string): Promise<void> {
   const work = await mkdtemp(join(tmpdir(), 'robonet-orders-'));
   try {

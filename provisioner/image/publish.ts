@@ -1,4 +1,4 @@
-/** What lies beside a finished image so that others can use and check it: the packed copy, checksum, block map, list of packages, and the description that Raspberry Pi Imager reads. */
+/** Writes the files published with an image: the compressed copy, checksum, block map, package list and Raspberry Pi Imager manifest. */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { copyFile, stat, writeFile } from 'node:fs/promises';
@@ -40,8 +40,8 @@ export async function publish(recipe: Recipe, disk: string, packages: string): P
 }
 
 /**
- * Without a description Raspberry Pi Imager knows nothing of an image. Ours takes no settings from it (`none`): they stand in
- * robonet.yaml. The address is of this machine; whoever offers the image elsewhere changes it.
+ * The manifest that Raspberry Pi Imager needs. Its customization is off (`none`), because settings are in robonet.yaml. The URL is local; change it when
+ * hosting the image elsewhere.
  */
 export function imagerManifest({ summary, date, devices }: Recipe, image: Omit<Published, 'beside'>): object {
   return {

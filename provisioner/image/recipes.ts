@@ -23,12 +23,12 @@ const recipeSchema = z.strictObject({
   architecture: z.enum(['arm64', 'amd64']),
   /** Code name of the Debian release. */
   debian: z.string().regex(/^[a-z]+$/),
-  /** Whether its backports are there to be preferred by a file of the recipe. */
+  /** Whether to enable backports, which a file of the recipe can then prefer. */
   backports: z.boolean(),
   /** The time that every file of the image bears. */
   date: z.iso.date(),
   packages: packagesSchema,
-  /** What a board needs beyond Debian's start-up files to say that its system does not start; loaded in this order. */
+  /** The drivers that a board needs beyond Debian's initramfs to report a failed boot, in load order. */
   drivers: z.record(z.string(), z.array(z.string().regex(/^[\w-]+$/))).default({}),
   boot: z.enum(['raspberry-pi', 'grub']),
   /** The boards that the image claims. The build fails if one of their files is missing. */

@@ -1,17 +1,16 @@
 /**
- * A Debian system for another processor is installed by its own programs, in an emulator that is many times slower. Most of what they do is to move files and
- * text, which comes out the same on every processor. So while the packages are installed, this machine's builds of such programs stand in their places, from
- * the same Debian release; dpkg puts the system's own aside, as for any diversion, and at the end those return.
+ * Speeds up a foreign-architecture build. Most of the emulated programs only move files and text, with the same result on any processor, so native builds from
+ * the same Debian release replace them during installation. dpkg diverts the originals, and restores them at the end.
  */
 import { join } from 'node:path';
 import { useTool } from './tools.ts';
 import type { Recipe } from './recipes.ts';
 
-/** What the maintainers' scripts and the making of start-up files call all the time. */
+/** The packages whose programs maintainer scripts and initramfs generation call most. */
 const PACKAGES = 'bash coreutils cpio dash debianutils dpkg dracut-install findutils grep gzip kmod mawk perl-base sed tar udev zstd'.split(' ');
-/** They say what processor they are for, or are copied into the start-up files, as are systemd's: these stay the system's own. */
+/** These report the architecture or are copied into the initramfs, as are systemd's, so they are not replaced. */
 const OWN = 'arch dpkg dpkg-query kmod mount uname'.split(' ');
-/** Their folder: where they are fetched, and in the system where its own programs lie meanwhile. */
+/** The folder name for both the downloaded stand-ins and the diverted originals. */
 export const STAND_INS = 'stand-ins';
 
 /** Hooks for `mmdebstrap` that bring the stand-ins and take them away again; none where nothing is emulated. */
@@ -23,7 +22,7 @@ export async function standIns(recipe: Recipe, work: string, mirror: string | nu
   return [`--extract-hook=from='${from}'; ${bringScript}`, `--customize-hook=${takeAwayScript}`];
 }
 
-/** `$1` is the system that is being made. Loader and libraries have folders of their own for each processor, and do not meet. */
+/** `$1` is the system being built. Each architecture's loader and libraries have their own folders, so they do not conflict. */
 const bringScript = `set -e
 mkdir -p "$1/${STAND_INS}" "$1/usr/lib64"
 cp -a "$from/usr/lib/x86_64-linux-gnu" "$1/usr/lib/"

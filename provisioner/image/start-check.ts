@@ -1,6 +1,6 @@
 /**
- * A card that is cut short loses the agent first, and in a machine of another kind nothing of its system runs. So what speaks for it lies at its very
- * beginning, as a second archive behind Debian's start-up files: the recipe's `start/`, with what that needs of the system (ADR 0049).
+ * The first-boot check. A truncated card loses the agent first, and a card in the wrong kind of machine runs none of its system. So the check sits at the start
+ * of the card, in a second initramfs archive: the recipe's `start/` and the parts of the system that it needs (ADR 0049).
  */
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -19,23 +19,23 @@ export const CHECK_NAME = 'robonet-check.img';
 const SECTOR = 512;
 const WRONG_MACHINE = 'its card is for a PC (amd64), and this is a Raspberry Pi (arm64). A card for it is made with: provision image raspberry-pi';
 
-/** A disk file, and what it was made by. */
+/** A disk file and its recipe. */
 export interface Built {
   readonly recipe: Recipe;
   readonly disk: string;
 }
 
-/** Have a finished image check itself at its first start. Nothing in its root file system may be changed afterwards. */
+/** Adds the first-boot check to a finished image. Its root file system must not change afterwards. */
 export async function addCheck(image: Built): Promise<void> {
   await addStart(image, image, async (system) => ['robonet/sums', await sumsOf(system)]);
 }
 
-/** Give the image of a PC as much of a Raspberry Pi's as that needs to say whose card it has. */
+/** Adds enough of a Raspberry Pi image to a PC image for a Pi to report the wrong card. */
 export async function addWarning(image: Built, raspberryPi: Built): Promise<void> {
   await addStart(image, raspberryPi, () => Promise.resolve(['robonet/wrong-machine', WRONG_MACHINE]));
 }
 
-/** Put the start of `source` onto `image`, with the one file that says what it is to do. */
+/** Copies the boot files of `source` to `image`, with the file that selects their task. */
 async function addStart(image: Built, { recipe, disk }: Built, task: (system: string) => Promise<readonly [path: string, text: string]>): Promise<void> {
   const work = await mkdtemp(join(dirname(image.disk), '.start-'));
   try {
@@ -72,7 +72,7 @@ async function copyOneByOne(partition: string, folder: string, date: string): Pr
   }
 }
 
-/** debugfs ends well whatever happened, and the sum of half a file would condemn every card: its words count, but those about owners. */
+/** debugfs always exits 0, and the checksum of a partial file would fail every card, so any message except about owners is an error. */
 async function copyOut(partition: string, folder: string): Promise<void> {
   const script = '{ debugfs -R "rdump / \\"$2\\"" "$1" 2>&1 || echo "debugfs failed"; } | sed -E "/^debugfs [0-9]|while changing ownership/d" | sed -n 1p';
   const complaint = (await useTool(['sh', '-c', script, 'sh', partition, folder])).trim();

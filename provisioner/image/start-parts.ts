@@ -1,4 +1,4 @@
-/** What the check of a card takes from the Debian system, whose files lie in a folder: two programs, some drivers, and the sum of every file. */
+/** Collects what the first-boot check needs from the unpacked system: two programs, some drivers, and every file's checksum. */
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -45,7 +45,7 @@ export async function driversOf(system: string, { id, drivers }: Recipe): Promis
   return files;
 }
 
-/** As `md5sum --check` reads them. They are against accidents, so the fastest sum will do: who can change the card can change them, too. */
+/** Checksums in `md5sum --check` format. They detect only accidents, so the fastest hash is enough. */
 export async function sumsOf(system: string): Promise<string> {
   const script = 'cd "$1" && find . -type f -printf "%P\\0" | sort -z | xargs -0 md5sum --';
   return useTool(['sh', '-c', script, 'sh', system], { outputBytesMax: SUMS_BYTES_MAX });

@@ -26,10 +26,10 @@ const PACKAGES: ReadonlyMap<string, string> = new Map([
   ['blockdev', 'util-linux'],
 ]);
 
-/** Tools that system administrators have on their path and others do not. */
+/** Adds the sbin folders, which ordinary users lack on their path. */
 const PATH = [process.env['PATH'] ?? '', '/usr/local/sbin', '/usr/sbin', '/sbin'].join(delimiter);
 
-/** Run a tool to its good end and give back its output; anything else is a fault with the tool's own words. */
+/** Runs a tool and returns its output. A failure is a fault that quotes the tool. */
 export async function useTool(
   argv: readonly string[],
   options: Omit<Command, 'argv'> & { readonly env?: Readonly<Record<string, string>> } = {},

@@ -1,6 +1,6 @@
 /**
- * Writes a disk file to a card and reads it back. The first piece, which makes a card start, is emptied first and written when all others are on the card: one that
- * was pulled out half-way starts nothing instead of something half.
+ * Writes a disk image to a card and verifies it. The first piece, which makes the card bootable, is zeroed first and written last, so a card removed halfway
+ * does not boot.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { Fault } from '#core/errors/fault.ts';
@@ -16,20 +16,19 @@ export interface WriteOptions {
   readonly signal: AbortSignal;
 }
 
-/** Write, confirm, read back, compare. */
 export async function writeDevice({ disk, device, progress, signal }: WriteOptions): Promise<void> {
   const source = await open(disk);
   let written = 0;
   try {
     const { size } = await source.stat();
-    // Exclusive: the kernel refuses where somebody has mounted it since we looked.
+    // Open exclusively, so that the kernel refuses a device that was mounted since the check.
     const target = await opened(device);
     try {
       const [first = 0, ...rest] = Array.from({ length: Math.ceil(size / PIECE_BYTES) }, (_, index) => index * PIECE_BYTES);
       await target.write(Buffer.alloc(Math.min(PIECE_BYTES, size)), 0, undefined, first);
       await target.sync();
       for (const at of [...rest, first]) {
-        // This machine's memory would write them in any order.
+        // Sync now, or the page cache could reorder the writes.
         if (at === first) await target.sync();
         if (signal.aborted) throw new Fault('RN-PROV-031', `writing ${device} was interrupted; the card will not boot`);
         const piece = await pieceOf(source, at, size);
@@ -41,7 +40,7 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
     } finally {
       await target.close();
     }
-    // What is read back must come from the card, not from this machine's memory.
+    // Flush the cache, so that the comparison reads from the card.
     await useTool(['blockdev', '--flushbufs', device]);
     await compare(source, device, size, progress);
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * What a PC shows that starts from the card of a Raspberry Pi, which itself reads neither of the two places. A BIOS runs the first bytes of any disk, in front of the
- * partition table. UEFI runs a program with a certain name; this one is signed by nobody, so that a PC with Secure Boot refuses it in words of its own.
+ * The message that a PC shows when booted from a Raspberry Pi's card, in two places that a Pi ignores: the boot sector for a BIOS, and an EFI program for UEFI.
+ * The latter is unsigned, so with Secure Boot the firmware shows its own error.
  */
 import { open } from 'node:fs/promises';
 import { assert } from '#core/errors/assert.ts';
@@ -44,7 +44,7 @@ const UEFI_CODE = machineCode(`
   48 b8 0e 00 00 00 00 00 00 80  mov rax,EFI_NOT_FOUND (the next disk)
   48 83 c4 30 5b c3 90  add rsp,48; pop rbx; ret; nop`);
 
-/** Put the words for a BIOS in front of the partition table of a disk file. */
+/** Writes the BIOS message into the boot sector of a disk file. */
 export async function speakFromBios(disk: string): Promise<void> {
   const bytes = Buffer.concat([BIOS_CODE, Buffer.from(`${TEXT}\0`, 'latin1')]);
   assert(bytes.length <= BOOT_CODE_BYTES, 'what a PC is told ends before the partition table');
@@ -84,7 +84,7 @@ export function uefiProgram(): Uint8Array {
   return program;
 }
 
-/** The bytes of a listing: up to two blanks in each line. */
+/** The bytes of a listing: the hexadecimal before the first double space of each line. */
 function machineCode(listing: string): Buffer {
   const lines = listing.trim().split('\n');
   return Buffer.from(lines.map((line) => (line.trim().split('  ')[0] ?? '').replaceAll(' ', '')).join(''), 'hex');

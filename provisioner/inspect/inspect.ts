@@ -1,4 +1,4 @@
-/** Ask a host what it is: how its user becomes root, then the facts, in one question each. Changes nothing there. */
+/** Inspects a host with two read-only commands: how its user becomes root, then its facts. */
 import { Fault } from '#core/errors/fault.ts';
 import { checkRoot, checkSudoPolicy, type RootAccess } from '#provisioner/ssh/as-root.ts';
 import type { Session } from '#provisioner/ssh/session.ts';

@@ -1,13 +1,10 @@
-/**
- * May this host be colonized? Pure: facts and wishes in, a verdict with its fault code out. Every refusal says what was
- * found and with which numbers; the catalogue says what to do.
- */
+/** Decides from its facts whether a host can be provisioned. A refusal states what was found, with values; the fault catalogue gives the next step. */
 import type { FaultCode } from '#core/errors/fault.ts';
 import type { Facts } from './facts.ts';
 
 export type AgentArch = 'x64' | 'arm64';
 
-/** What the run wants from the host. */
+/** The run's requirements. */
 export interface Wish {
   /** The mesh it shall belong to; null when the host shall found one. */
   readonly meshId: string | null;
@@ -34,7 +31,7 @@ export function archOf(machine: string): AgentArch | null {
   return null;
 }
 
-/** First reason against, or how to go on. */
+/** Returns the first reason to refuse, or how to proceed. */
 export function judge(facts: Facts, wish: Wish): Verdict {
   const refuse = (code: FaultCode, message: string): Verdict => ({ kind: 'refused', code, message });
   const arch = archOf(facts.machine);
@@ -70,7 +67,7 @@ function judgeAgent(facts: Facts, wish: Wish): Verdict | null {
   const { agent, manifest } = facts;
   if (agent === null) return null;
   if (!agent.running) {
-    // Half a run of ours may be taken up again; anything else that is stopped is somebody's decision.
+    // An interrupted run may be resumed. Any other stopped agent was stopped on purpose.
     const ours = manifest?.state === 'begun' && !agent.ledger;
     return ours || (manifest === null && !agent.ledger && facts.leftovers.length > 0)
       ? null

@@ -1,7 +1,6 @@
 /**
- * The one question asked of a target: a fixed POSIX sh script that only reads. It is sent as a whole on stdin (`sh -s`),
- * takes no parameters, and answers with `key=value` lines between two marks, so that a chatty login cannot be mistaken
- * for an answer.
+ * The read-only inspection script, in POSIX sh. It is sent on stdin (`sh -s`), takes no parameters, and prints `key=value` lines between two markers, so that
+ * login messages cannot be mistaken for its output.
  */
 import { agentCommand, manifestPath, stagingPrefix, stateDir, touchedPaths } from '#provisioner/target/paths.ts';
 

@@ -22,7 +22,7 @@ export interface InventoryOptions {
   readonly variableFiles?: (name: string) => readonly VariableFile[];
 }
 
-/** More complaints than this help nobody; the rest comes after the first are mended. */
+/** The most problems reported at once. */
 export const problemCountMax = 20;
 /** A larger file is not an inventory. */
 export const inventoryBytesMax = 1_048_576;

@@ -1,19 +1,18 @@
 /**
- * What stands before every start of the agent while a new release is on trial: a few words of shell, because the new executable may be the thing
- * that does not run. It counts the starts, and puts the previous executable back when there were too many, or when the new agent itself said that it
- * cannot do its work. Before that, it has the agent's own program put a release in place that the mesh has ordered: the agent may not. Power may fail between any two of its
- * commands. Pure: text only.
+ * The shell script that runs before every start of the agent. It is shell because the new executable may be what fails. While a release is on trial, it counts
+ * starts, and restores the previous executable after too many or when the new agent has marked itself bad. Before that, it runs `agent place` to install a
+ * release that the mesh approved, which the running agent lacks the rights to do. It tolerates a power cut between any two commands.
  */
 import { dirname, join } from 'node:path/posix';
 import { stateDir } from '#provisioner/target/paths.ts';
 
-/** There while a release is on trial. The agent deletes it when all is well, and adds a line `bad: …` when not. */
+/** Exists while a release is on trial. The agent deletes it on success, and appends `bad: …` on failure. */
 export const TRIAL_NAME = 'trial';
-/** There while a release that the mesh has ordered waits to be put in place (agent/features/update/pushed.ts). */
+/** Exists while an approved release waits to be installed (agent/features/update/pushed.ts). */
 export const PUSH_NAME = 'push';
-/** The trial of a release that was taken back, for the previous agent to tell. */
+/** The trial file of a rolled-back release, which the previous agent reports. */
 export const RETURNED_NAME = 'returned';
-/** Starts of a new release that has not proved itself; the next one is the previous release's. */
+/** The starts allowed to a release on trial. The next one uses the previous release. */
 export const TRIAL_STARTS_MAX = 3;
 
 /** Where the executable that was replaced is kept. */

@@ -17,7 +17,7 @@ export const LIGHTS = ['ACT', 'led0', 'green:status', 'status', 'sys_led', 'powe
 /** By default glibc raises both thresholds as the agent runs, and then keeps about 4 MB that the JIT compiler has freed. */
 export const MALLOC_ENVIRONMENT = { MALLOC_TRIM_THRESHOLD_: '131072', MALLOC_MMAP_THRESHOLD_: '1048576' } as const;
 
-/** Variables that would let a stranger change what runs inside the sealed executable. */
+/** Variables that could change what the executable runs. */
 const UNSET = [
   'NODE_OPTIONS',
   'NODE_PATH',
@@ -112,7 +112,7 @@ export function unitExecutable(unit: string): string | undefined {
   return (quoted ?? plain)?.replaceAll(/\\.|%%|\$\$/g, (escaped) => escaped.slice(1));
 }
 
-/** With full rights, unlike the agent: it may put the previous executable back. Packages are replaced by their own manager, and scripts by hand. */
+/** The `ExecStartPre` line, which runs with full privileges so that it can restore the previous executable. Packaged and from-source agents have none. */
 function gateOf([executable = '', ...words]: readonly string[]): string {
   return words.length > 0 || executable === packagedExecutablePath ? '' : `ExecStartPre=-+/bin/sh -c ${quote(gateScript(executable))}\n`;
 }

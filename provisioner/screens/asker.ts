@@ -1,6 +1,6 @@
 /**
- * Questions to the person at the terminal, one at a time even when ten hosts have questions. Without a terminal nobody is
- * asked and every answer is "nobody can say". Answers are never echoed, logged or kept beyond the run.
+ * Prompts on the terminal, one at a time even for parallel hosts. Without a terminal, every prompt returns no answer. Answers are never echoed, logged or kept
+ * beyond the run.
  */
 import { confirm, isCancel, multiselect, password, text } from '@clack/prompts';
 import { Fault } from '#core/errors/fault.ts';
@@ -12,7 +12,7 @@ export interface Choice {
 }
 
 export interface Asker {
-  /** Whether there is anybody to ask. */
+  /** Whether a user can be prompted. */
   readonly present: boolean;
   secret(question: string): Promise<string | null>;
   text(question: string, suggestion: string): Promise<string | null>;

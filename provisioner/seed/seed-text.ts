@@ -1,4 +1,4 @@
-/** Writes a seed the way a person would like to find it: every setting there is, the unused ones as comments with an example. Pure. */
+/** Writes a seed file that lists every setting, with the unused ones as commented examples. */
 import { stringify } from 'yaml';
 import type { Seed } from './seed.ts';
 

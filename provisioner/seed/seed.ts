@@ -1,7 +1,6 @@
 /**
- * `robonet.yaml`, the seed of a board: the one file on a card's first partition that says what the board is to be. People
- * write it by hand on any computer, `provision image --personalise` writes it for them, the agent reads it when the board
- * starts. What is wrong with it is announced on the LAN, so complaints never repeat a value. Pure.
+ * `robonet.yaml`, the seed: the file on a card's first partition that configures a board. Users edit it by hand or with `provision image --personalise`, and
+ * the agent reads it at boot. Its errors are announced on the LAN, so they never quote a value.
  */
 import * as z from 'zod';
 import { isTimeZone } from '#core/node/time-zone.ts';
@@ -58,10 +57,10 @@ export const seedSchema = z.strictObject({
     .describe('addresses of members, for networks without multicast: a list of HOST or HOST:PORT'),
 });
 
-/** A seed that is sound. */
+/** A valid seed. */
 export type Seed = z.infer<typeof seedSchema>;
 
-/** What of a seed makes a machine reachable: it counts by itself, so that a board can say what is wrong with the rest. */
+/** The settings that make a machine reachable. They apply even if the rest is invalid, so that the board can report the error. */
 export type Reachability = Pick<Seed, 'name' | 'wifi' | 'ssh_key'>;
 
 export type SeedReading =
@@ -69,7 +68,6 @@ export type SeedReading =
   /** `line` of the first problem, `text` for people, without any value of the file. */
   | { readonly kind: 'bad'; readonly line: number; readonly text: string; readonly reachable: Reachability };
 
-/** Read a seed. */
 export function readSeed(text: string): SeedReading {
   const reading = readSettings(text, seedSchema, { redact: true, prepare: withoutBlanks });
   if (reading.kind === 'settings') {

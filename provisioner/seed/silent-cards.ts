@@ -1,6 +1,6 @@
 /**
- * A card in a machine of another kind, or one that was not written to its end, may start nothing that could speak on the LAN. So the mesh speaks for it: the label of its
- * invitation says what it was made for. Pure.
+ * Reports cards that never booted. A card in the wrong kind of machine, or an incomplete one, cannot announce itself, so the label of its invitation records
+ * what it was made for.
  */
 import type { InvitationShown, StatusView } from '#mesh/node/state/views.ts';
 
@@ -20,7 +20,7 @@ export function cardLabel(machine: CardMachine, name: string | undefined): strin
   return `${machine} card${name === undefined ? '' : ` for ${name}`}`;
 }
 
-/** The boards that speak for themselves: as members, in the lobby, or by multicast. */
+/** The names of boards that have appeared: as members, in the lobby, or by multicast. */
 export function namesHeard({
   nodes,
   requests,
@@ -29,7 +29,7 @@ export function namesHeard({
   return [...nodes.filter(({ liveness }) => liveness === 'up'), ...requests, ...pending].map(({ name }) => name);
 }
 
-/** Open invitations of cards, but for boards that were `heard` and speak for themselves. */
+/** The open card invitations whose boards are not among `heard`. */
 export function silentCards(invitations: readonly InvitationShown[], heard: readonly string[]): readonly SilentCard[] {
   return invitations.flatMap(({ tokenId, label, standing }) => {
     const [, machine, name = null] = /^(.+?) card(?: for (.+))?$/.exec(label ?? '') ?? [];

@@ -1,6 +1,6 @@
 /**
- * The member that vouches for new hosts: it makes one invitation per host, says afterwards who is in the mesh, and takes
- * an invitation back. Spoken to only through its command line, here or over SSH. Voters can, and members that the mesh trusts.
+ * The member that invites new hosts: it creates one invitation per host, confirms membership and revokes invitations. It is used only through its command line,
+ * locally or over SSH. It must be a voter or a trusted member.
  */
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
@@ -81,19 +81,19 @@ export class Sponsor {
     if (reply.kind === 'refused')
       throw new Fault('RN-PROV-023', `${this.where} could not create an invitation for ${label}: ${reply.message}`, {
         ...(reply.next === null ? {} : { next: reply.next }),
-        // Waiting helps against some refusals only; the sponsor knows against which.
+        // Only the sponsor knows whether a retry can help.
         ...(reply.retry === null ? {} : { retry: reply.retry }),
       });
     return reply.value;
   }
 
-  /** Taking back is best effort: an unused invitation expires by itself within the hour. */
+  /** Best effort, because an unused invitation expires within the hour. */
   async revoke(tokenId: string): Promise<boolean> {
     const result = await this.#session.run({ argv: [this.#program, 'invite', 'revoke', tokenId, '--json'], timeoutMs: 20_000 });
     return result.exitCode === 0;
   }
 
-  /** Tell the mesh of a card that was not made; false where it was not heard. */
+  /** Reports a card that could not be made. Returns false if that failed. */
   async cardFailed(reason: string): Promise<boolean> {
     const result = await this.#session.run({ argv: [this.#program, 'invite', 'failed', reason, '--json'], timeoutMs: 20_000 });
     return result.exitCode === 0;

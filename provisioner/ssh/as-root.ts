@@ -1,7 +1,6 @@
 /**
- * A session whose commands run as root: as they are for a root login, through sudo otherwise. The sudo password travels on
- * stdin only, and never into the program behind sudo: sudo may not ask at all (NOPASSWD, a fresh time stamp), so the
- * program starts behind a gate that throws lines away until it reads the opening word.
+ * A session whose commands run as root, directly or through sudo. The sudo password is sent on stdin and must not reach the program. sudo may not ask for it
+ * (NOPASSWD, a cached timestamp), so a wrapper discards lines up to a marker before it starts the program.
  */
 import { PassThrough, Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
@@ -12,12 +11,12 @@ import type { Command, CommandResult, Session } from './session.ts';
 export type RootAccess = { readonly kind: 'is-root' } | { readonly kind: 'sudo-free' } | { readonly kind: 'sudo-password'; readonly password: string };
 
 const opening = 'robonet-gate-open';
-/** Reads byte by byte from a pipe (POSIX `read`), so that what follows the opening word reaches the program untouched. */
+/** POSIX `read` consumes a pipe byte by byte, so everything after the marker reaches the program. */
 const gate = `while IFS= read -r line; do [ "$line" = "$1" ] && break; done; shift; exec "$@"`;
-/** sudo would wait five minutes for a password behind a pulled cable, so it starts only when the empty line before the password has come. */
+/** After a lost connection sudo would wait five minutes for a password, so it starts only once the empty line before the password has arrived. */
 const porch = `timeout ${sudoPasswordSecondsMax} sh -c 'read -r line' && exec "$@"`;
 
-/** The same place, as root. */
+/** The same session, running commands as root. */
 export function asRoot(session: Session, access: RootAccess): Session {
   if (access.kind === 'is-root')
     return { where: session.where, close: () => session.close(), run: (command) => session.run({ ...command, argv: onPath(command.argv) }) };
@@ -32,7 +31,7 @@ export function asRoot(session: Session, access: RootAccess): Session {
   };
 }
 
-/** Try whether root can be had this way; the fault says why not. */
+/** Checks that this way of becoming root works, and throws the reason if not. */
 export async function checkRoot(session: Session, access: RootAccess): Promise<void> {
   const result = await asRoot(session, access).run({ argv: ['id', '-u'], timeoutMs: 20_000 });
   if (result.stdout.trim() !== '0')

@@ -164,7 +164,7 @@ async function openHop(route: Route, through: Duplex | null, options: SshOptions
     socket.destroy();
   };
   let keySeen = false;
-  // A person may think as long as they like about a key or a password; the clock runs only while the host is working.
+  // The timeout is paused while the user answers a prompt.
   const watch = new Stopwatch(handshakeTimeoutMs, () => {
     fail(
       new Fault(

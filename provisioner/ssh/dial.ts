@@ -20,7 +20,7 @@ export function dial(route: Route, options: SshOptions): Promise<Socket> {
       const where = route.address === route.name ? `${route.name} port ${route.port}` : `${route.name} (${route.address} port ${route.port})`;
       reject(new Fault('RN-PROV-001', `${where} ${why}`, { cause }));
     };
-    // Removed as soon as the connection stands: taking back after an interruption needs it.
+    // Removed once connected, because the rollback after an interrupt needs the connection.
     const onAbort = (): void => {
       settle();
       socket.destroy();

@@ -8,7 +8,6 @@ import { pipeInput, OutputCollector } from './streams.ts';
 import type { Command, CommandResult, Session } from './session.ts';
 import { commandTimeoutMsDefault, outputBytesMaxDefault } from './limits.ts';
 
-/** Run commands on this machine. */
 export function sessionHere(environment: NodeJS.ProcessEnv = process.env): Session {
   return {
     where: 'this machine',

@@ -1,11 +1,10 @@
 /**
- * How a person names a host: `name`, `address`, `user@host`, `user@host:port`, `user@[v6]:port`. What does not look like
- * one of these is refused here, before it meets a resolver, a file or a command line. Names that came from the network
- * (mDNS) go through the same gate.
+ * Parses host targets: `name`, `address`, `user@host`, `user@host:port`, `user@[v6]:port`. Anything else is refused before it reaches a resolver, a file or a
+ * command line. Names from mDNS are checked the same way.
  */
 import { isIPv6 } from 'node:net';
 
-/** A machine as a person names it; `null` means "not said". */
+/** A parsed host target; `null` means not given. */
 export interface HostTarget {
   readonly host: string;
   readonly user: string | null;

@@ -1,8 +1,7 @@
 /**
- * The one string that SSH carries. The target's login shell parses it, and that may be bash, fish, tcsh or rbash; its
- * start-up files may print. So the line holds nothing any of them treats specially: a fixed start, and the command itself
- * with every other character as an octal escape, which the target's own `sh` turns back. A mark comes out before the
- * command starts; what was printed before it is the login's, not the command's.
+ * Builds the command string that SSH carries. The target's login shell may be bash, fish, tcsh or rbash, so the string has a fixed start, followed by the
+ * command with all special characters as octal escapes, which the target's `sh` decodes. A marker is printed before the command starts, to separate its output
+ * from that of the login scripts.
  */
 import { assert } from '#core/errors/assert.ts';
 import { quoteArgv } from './quoting.ts';
@@ -53,7 +52,7 @@ export class AfterMark {
     const text = Buffer.concat([this.#held, chunk]);
     const at = text.indexOf(mark);
     if (at < 0) {
-      // Only an unfinished mark at the end is worth holding back; a login that prints for ever fills nothing.
+      // Hold back only what may be the start of the marker, so that memory stays bounded.
       const kept = Math.max(0, text.length - mark.length + 1);
       this.#noise = Buffer.concat([this.#noise, text.subarray(0, kept)]).subarray(0, noiseBytesMax);
       this.#held = text.subarray(kept);

@@ -1,7 +1,6 @@
 /**
- * "Run a command somewhere": the one interface through which the provisioner touches a machine. Two implementations
- * stand behind it, here (`here.ts`) and over SSH (`connect.ts`), and one wrapper that runs everything as root
- * (`as-root.ts`). A command is an argv array; nobody above this interface ever writes a shell line from parts.
+ * The interface through which the provisioner runs commands: locally (`here.ts`) or over SSH (`connect.ts`), optionally as root (`as-root.ts`). A command is an
+ * argv array; callers never assemble shell lines.
  */
 import type { Readable } from 'node:stream';
 
@@ -25,7 +24,7 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** A place where commands run. Throws a Fault when the place is gone (RN-PROV-008) or the time is over (RN-PROV-009). */
+/** A machine on which commands run. Throws RN-PROV-008 if the connection is lost, and RN-PROV-009 on a timeout. */
 export interface Session {
   /** For messages: `this machine`, `pi@192.168.1.20`. */
   readonly where: string;

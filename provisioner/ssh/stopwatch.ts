@@ -1,4 +1,4 @@
-/** A time limit that stands still while a person is being asked. */
+/** A timeout that pauses while the user is prompted. */
 
 export class Stopwatch {
   #remainingMs: number;

@@ -1,8 +1,8 @@
-/** Where things lie on a target. One list, so that inspection, plan, manifest and undo speak of the same files. */
+/** The paths on a target, shared by inspection, plan, manifest and undo. */
 
 /** The installed executable. */
 export const executablePath = '/usr/local/bin/robonet';
-/** How root calls the agent that is there, ours or a package's: `as-root.ts` sets the path in which it is looked for. */
+/** The agent's command name. `as-root.ts` sets the path on which either our executable or the package's is found. */
 export const agentCommand = 'robonet';
 /** The executable and the unit of the Debian package, which are its own to change and to remove. */
 export const packagedExecutablePath = '/usr/bin/robonet';

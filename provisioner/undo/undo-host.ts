@@ -1,7 +1,6 @@
 /**
- * Take a colonization back: the node leaves its mesh in good order, the agent removes its own installation, and what the
- * manifest lists is removed last. What was there before, and what people put there since, stays and is named. The host
- * key in known_hosts is left alone: the machine is still the same machine.
+ * Undoes provisioning: the node leaves its mesh, the agent uninstalls itself, and the files in the manifest are removed. Files that were there before or were
+ * added since are kept and listed. The host key stays in known_hosts.
  */
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -27,7 +26,7 @@ export interface UndoOptions {
 
 const uninstallTimeoutMs = 90_000;
 
-/** Folders that we make but never write into: what lies in them is the owner's, and keeps them. */
+/** Folders that provisioning may create but does not own. They are kept if they are not empty. */
 const sharedFolders: readonly string[] = ['/usr/local/bin', '/etc/robonet'];
 
 /** `$1…` the paths. Deepest first; a shared folder goes only when it is empty. Prints what is left of the paths, and what keeps a shared folder. */

@@ -1,4 +1,4 @@
-/** The memory of an appliance on its disk, written as a whole. One that is damaged is begun anew: it holds nothing that a look at the LAN does not show again. */
+/** Stores the appliance's memory as one file. A damaged file is discarded, because the next scan rebuilds it. */
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
@@ -33,7 +33,6 @@ export function readMemory(path: string): Memory | null {
   }
 }
 
-/** Keep it. */
 export function writeMemory(path: string, memory: Memory): void {
   ensureDirectory(dirname(path));
   replaceFile(path, utf8(JSON.stringify({ v: 1, machines: [...memory.values()] })));

@@ -1,17 +1,17 @@
 /**
- * What an appliance remembers of the machines of its LAN, so that it asks none of them too often and takes back no decision of a person: one that was a member and is none any more was taken
- * out by somebody. Pure; the clock is the wall's, because the memory outlives restarts.
+ * What an appliance remembers about the machines on its LAN, so that it backs off from failures and does not provision a member that a user removed. It uses
+ * the wall clock, because it outlives restarts.
  */
 import type { Fault } from '#core/errors/fault.ts';
 import type { HostRow } from '#provisioner/discover/sighting.ts';
 import { MACHINES_MAX, PAUSE_MS, PAUSE_MS_MAX } from './limits.ts';
 
-/** One machine, by what does not change about it: its hardware address where one is known. */
+/** One machine, keyed by its MAC address if that is known. */
 export interface Remembered {
   readonly key: string;
   readonly seenAt: number;
   readonly wasMember: boolean;
-  /** What its SSH says of itself: another text is another system. */
+  /** Its SSH banner. A different one means a reinstalled system. */
   readonly banner: string | null;
   readonly refusals: number;
   /** Not to be tried again before. */
@@ -24,7 +24,7 @@ export function keyOf({ mac, address }: Pick<HostRow, 'mac' | 'address'>): strin
   return mac ?? address;
 }
 
-/** Take in what a look at the LAN has shown. */
+/** Records the results of a scan. */
 export function seen(memory: Memory, rows: readonly HostRow[], now: number): Memory {
   const next = new Map(memory);
   for (const row of rows) {
@@ -41,7 +41,7 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
     });
   }
   if (next.size <= MACHINES_MAX) return next;
-  // A crowd of new ones, which one machine can feign, does not take back what a person decided.
+  // Keep former members first, so that a flood of fake machines cannot erase a user's removal.
   const kept = [...next.values()].sort((a, b) => Number(b.wasMember) - Number(a.wasMember) || b.seenAt - a.seenAt).slice(0, MACHINES_MAX);
   return new Map(kept.map((each) => [each.key, each]));
 }
@@ -56,7 +56,7 @@ export function reasonToWait(memory: Memory, key: string, now: number): string |
     : undefined;
 }
 
-/** A machine could not be made a member; `spread` (0 to 1) keeps two appliances from coming back together. */
+/** Records a failed attempt. `spread` (0 to 1) is jitter, so that two appliances do not retry together. */
 export function refused(
   memory: Memory,
   key: string,

@@ -1,10 +1,10 @@
-/** What an appliance does with a machine that it has never seen: the owner's policy, applied. Pure. */
+/** Applies the owner's policy to a machine that the appliance has not seen before. */
 import type { HostRow } from '#provisioner/discover/sighting.ts';
 
 export const WATCH_POLICIES = ['never', 'ask', 'invited', 'known-vendor', 'all'] as const;
 export type WatchPolicy = (typeof WATCH_POLICIES)[number];
 
-/** Whom the policies speak of. */
+/** The policy, and the machines that it selects. */
 export interface Welcome<Invited> {
   readonly policy: WatchPolicy;
   /** Makers whose machines are adopted under `known-vendor`. */

@@ -1,4 +1,4 @@
-/** The appliance as a service: one text for the Debian package and for `robonet colonize on`. Pure. */
+/** The appliance's systemd unit, shared by the Debian package and `robonet colonize on`. */
 
 export const APPLIANCE_UNIT_NAME = 'robonet-colonize.service';
 export const APPLIANCE_OPTIONS_PATH = '/etc/default/robonet-colonize';

@@ -1,6 +1,6 @@
 /**
- * Browses several service types on several interfaces at once: one link per usable interface, repeated questions with
- * back-off, expiry, one cache. Interfaces may come and go while it runs. What it reports is hearsay.
+ * Browses several service types on several interfaces, with one socket per interface, repeated queries with back-off, and a shared cache with expiry.
+ * Interfaces may change while it runs. Its results are unauthenticated.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
@@ -14,8 +14,8 @@ export interface BrowserOptions {
   /** `_robonet._tcp`, `_ssh._tcp`, … */
   readonly types: readonly string[];
   /**
-   * For one of many that browse for the same all day. Every question is answered by every machine to every machine, so who misses nobody repeats it rarely, and
-   * another one's question counts as its own (RFC 6762 §7.3).
+   * For long-running browsers. Every query makes every machine answer to all, so a browser that misses no peer queries rarely, and counts another's query as
+   * its own (RFC 6762 §7.3).
    */
   readonly missesNobody?: () => boolean;
   readonly onSeen: (service: ServiceSighting) => void;
@@ -74,7 +74,7 @@ export class MdnsBrowser {
     this.#ask(0);
   }
 
-  /** Ask once, on the links where nobody has within so long. */
+  /** Queries once on each link that has seen no query within this time. */
   askUnlessAsked(withinMs: Millis): void {
     const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
     for (const link of this.#links.values())

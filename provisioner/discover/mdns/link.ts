@@ -1,7 +1,6 @@
 /**
- * One multicast DNS socket on one interface: sends on that interface only, hears what arrives, answers questions about
- * what we advertise. bonjour-service's socket carries it, with the settings without which it is deaf or blind
- * (`interface` and `bind` together, error listeners on everything). Knows nothing of caches or timers for browsing.
+ * A multicast DNS socket on one interface, which sends, receives and answers queries for the local advertisement. It uses bonjour-service's socket, which works
+ * only with both `interface` and `bind` set and error listeners attached. Caching and browsing are elsewhere.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { Server } from 'bonjour-service/dist/lib/mdns-server.js';
@@ -29,7 +28,7 @@ export interface LinkEvents {
   readonly onRecords: (records: readonly MdnsRecord[], from: string) => void;
   /** Questions somebody asked, our own among them (they loop back). `answeredByAll`: every host will answer by multicast. */
   readonly onQuestions?: (questions: readonly MdnsQuestion[], from: string, answeredByAll: boolean) => void;
-  /** The socket complains; discovery goes on where it can. */
+  /** A socket error. Discovery continues where it can. */
   readonly onProblem: (problem: string) => void;
 }
 
@@ -143,22 +142,22 @@ export class MdnsLink {
   }
 }
 
-// The type itself may be somebody else's too and is not revoked.
+// The service type is shared with other hosts, so it is not revoked.
 function farewellOf(records: readonly MdnsRecord[]): readonly MdnsRecord[] {
   return records.filter((record) => !record.name.startsWith('_services.')).map((record) => ({ ...record, ttl: 0 }));
 }
 
-// The encoder underneath throws on anything but Buffers, and outside of any call of ours.
+// The library's encoder throws asynchronously on anything but Buffers.
 function encodable(record: MdnsRecord): MdnsRecord {
   return record.type === 'TXT' ? { ...record, data: record.data.map((part) => Buffer.from(part)) } : record;
 }
 
-// Names learnt from the network are asked about only when they cannot upset the encoder.
+// Names from the network are queried only if the encoder can handle them.
 function isSendable(name: string): boolean {
   return /^[\x20-\x7e]{1,200}$/.test(name) && name.split('.').every((label) => label.length >= 1 && label.length <= 63);
 }
 
-/** The library decodes whatever arrives; from here on only what the guard lets through. */
+/** Puts the packet guard in front of the library's decoder. */
 function guard(udp: Socket): void {
   const packets = new PacketGuard();
   const decoders = udp.listeners('message');

@@ -1,6 +1,6 @@
 /**
- * The look at a multicast packet before the library decodes it. The decoder believes the four counts in a packet's header:
- * 35 bytes that claim 65 535 records kept it busy for a tenth of a second, and anybody on the LAN can send them all day.
+ * Checks a multicast packet before the library decodes it. The decoder trusts the header's four counts: 35 bytes that claim 65,535 records block it for a tenth
+ * of a second, and anyone on the LAN can send them.
  */
 import { PACKET_BYTES_MAX, PACKETS_PER_SECOND_MAX } from '#provisioner/discover/mdns/limits.ts';
 
@@ -18,7 +18,7 @@ export function isPlausiblePacket(packet: Uint8Array): boolean {
   return HEADER_BYTES + view.getUint16(4) * QUESTION_BYTES_MIN + records * RECORD_BYTES_MIN <= packet.length;
 }
 
-/** Lets plausible packets through, so many a second. */
+/** Passes plausible packets, within a rate limit. */
 export class PacketGuard {
   #left = PACKETS_PER_SECOND_MAX;
   #resetAt = 0;

@@ -1,7 +1,4 @@
-/**
- * DNS records as the multicast socket decodes them, read with suspicion: whatever is not of the expected form is left
- * out. Also our own records, and which of them answer a question. Pure.
- */
+/** Validates decoded DNS records and drops malformed ones. Also builds the local records, and selects those that answer a question. */
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { HOST_TTL_S, RECORDS_PER_PACKET_MAX, SERVICE_TTL_S } from '#provisioner/discover/mdns/limits.ts';
 

@@ -1,7 +1,6 @@
 /**
- * What multicast DNS has said so far, put together from records that may come in any order and any packet: services with
- * their host, port, properties and addresses, until they say goodbye or expire. Pure and bounded; believes nothing (a
- * sighting is a hint, the handshake decides).
+ * A bounded cache of mDNS services with their host, port, properties and addresses. Records may arrive in any order and packet; a service stays until its
+ * goodbye or expiry. Entries are only hints, which the handshake verifies.
  */
 import { SECOND, type Millis } from '#core/time/time.ts';
 import { HOSTS_MAX, SERVICES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
@@ -32,7 +31,7 @@ export interface ServiceSighting {
 export interface CacheChange {
   readonly changed: readonly ServiceSighting[];
   readonly gone: readonly ServiceSighting[];
-  /** Ask these to complete what is half known. */
+  /** The queries that would complete partly known services. */
   readonly questions: readonly MdnsQuestion[];
 }
 

@@ -1,29 +1,26 @@
-/**
- * The properties a roboNet agent publishes about itself, written and read. Reading validates everything: a neighbour may
- * claim what it likes, but not put control characters on our screens.
- */
+/** Encodes and decodes an agent's TXT properties. Decoding validates every field, so a neighbour cannot put control characters on a screen. */
 
 /** Type of our own service. */
 export const ROBONET_SERVICE = '_robonet._tcp';
 
 export type AdvertisedState = 'member' | 'lobby' | 'unjoined';
 
-/** What a machine says that wants to become a member and is none: why not, and which machine it is. */
+/** What a machine that is trying to join announces: why it has not, and which machine it is. */
 export interface PendingProperties {
-  /** For people: "seed error, line 7: …"; null where nothing stands in the way. */
+  /** For display, such as "seed error, line 7: …"; null if nothing is wrong. */
   readonly reason: string | null;
   readonly model: string | null;
   readonly memoryMebibytes: number | null;
   readonly mac: string | null;
 }
 
-/** What an agent says of itself; all of it hearsay until the handshake. */
+/** An agent's announced properties, unauthenticated until the handshake. */
 export interface AgentProperties {
   /** 16 hexadecimal digits; null while unjoined. */
   readonly meshTag: string | null;
   readonly state: AdvertisedState;
   readonly name: string;
-  /** `XXXX-XXXX-XXXX-XXXX`; empty of a machine that could not make itself an identity, and says why. */
+  /** `XXXX-XXXX-XXXX-XXXX`; empty if the machine could not create an identity. */
   readonly fingerprint: string;
   readonly protocolVersion: number;
   readonly agentVersion: string;

@@ -40,7 +40,7 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
 }
 
 export function machineOf({ names }: BootPartition): CardMachine {
-  // The card of a PC starts a Raspberry Pi, too, but only to say that it is the wrong one.
+  // A PC's card also boots on a Raspberry Pi, but only to show a warning.
   return names.includes('config.txt') && !names.includes(CHECK_NAME) ? 'Raspberry Pi' : 'PC';
 }
 
