@@ -1,9 +1,10 @@
 /** A graph as it comes from elsewhere: from the command line, from a language model, and from a file that another version may have written. What it names must exist here. */
 import * as z from 'zod';
+import type { Graph } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
 import { WEEKDAYS } from '#agent/features/plans/timing.ts';
-import { graphFault } from '#agent/features/plans/type-check.ts';
-import { BUILT_IN } from '#agent/features/plans/verbs.ts';
+import { assumingInstalled, graphFault } from '#agent/features/plans/type-check.ts';
+import { BUILT_IN, type Verbs } from '#agent/features/plans/verbs.ts';
 
 const WORDS_MAX = 64;
 const word = z.string().max(300);
@@ -64,14 +65,20 @@ const step = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('tell'), if: z.enum(['failed', 'odd', 'any']), conditions }),
 ]);
 
-/** Steps of the right shapes that pass the type check. */
-export const checkedGraph = z
-  .array(step)
-  .max(9)
-  .superRefine((steps, context) => {
-    const message = graphFault(steps, BUILT_IN);
-    if (message !== undefined) context.addIssue({ code: 'custom', message });
-  });
+function graphOf(verbsFor: (steps: Graph) => Verbs): z.ZodArray<typeof step> {
+  return z
+    .array(step)
+    .max(9)
+    .superRefine((steps, context) => {
+      const message = graphFault(steps, verbsFor(steps));
+      if (message !== undefined) context.addIssue({ code: 'custom', message });
+    });
+}
 
-/** A graph that can be kept. */
-export const scheduledGraph = checkedGraph.refine((steps) => steps[0]?.kind === 'schedule', { error: 'expected a schedule, then each step once' });
+/** Steps of the right shapes that pass the type check. */
+export const checkedGraph = graphOf(() => BUILT_IN);
+
+/** A graph that can be kept. It stays readable when the plugin of its query is removed. */
+export const scheduledGraph = graphOf(assumingInstalled).refine((steps) => steps[0]?.kind === 'schedule', {
+  error: 'expected a schedule, then each step once',
+});

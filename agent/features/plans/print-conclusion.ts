@@ -1,9 +1,8 @@
 /** What a sentence has found out, for people and as a document: at once, or later from a schedule. */
-import { questionOf } from '#agent/features/queries/registry.ts';
 import { type Conclusion, reasonWords } from '#agent/features/plans/conclusion.ts';
 import type { Found } from '#agent/features/plans/findings.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
-import { BUILT_IN } from '#agent/features/plans/verbs.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/features/plans/verbs.ts';
 import { anomalyLines, answerLines } from '#agent/features/queries/ask-command.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
@@ -24,13 +23,13 @@ export function conclusionDocument({ answered, found, unknown, anomalies, failed
 }
 
 /** For people, with the exit code that follows. */
-export function tellConclusion(graph: Graph, { answered, found, anomalies, failed, silent }: Conclusion, { output }: VerbContext): ExitCode {
+export function tellConclusion(graph: Graph, { answered, found, anomalies, failed, silent }: Conclusion, { output }: VerbContext, verbs = BUILT_IN): ExitCode {
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   if (anomalies !== null) output.line(...anomalyLines(anomalies, count, output.palette.warn));
-  else if (found !== null) output.line(...foundLines(found, count, stepOf(graph, 'synthesize')?.as === 'count', output.palette.dim));
+  else if (found !== null) output.line(...foundLines(found, count, stepOf(graph, 'synthesize')?.as === 'count', output.palette.dim, verbs));
   if (anomalies === null)
     for (const { question: name, answers } of answered) {
-      const question = questionOf(name);
+      const question = named(verbs.questions, name);
       // "The memory of the hottest node": of those that were found, what has not chosen them.
       const shown = answers.filter(({ aid }) => found?.some((node) => node.aid === aid && node.reasons.every((reason) => reason.question !== name)) ?? true);
       if (question !== undefined && shown.length > 0) output.line(...answerLines(question, shown, output.palette.dim));
@@ -38,12 +37,12 @@ export function tellConclusion(graph: Graph, { answered, found, anomalies, faile
   return reportMissing(output, count, failed, silent);
 }
 
-function foundLines(found: readonly Found[], count: number, isCount: boolean, dim: (text: string) => string): readonly string[] {
+function foundLines(found: readonly Found[], count: number, isCount: boolean, dim: (text: string) => string, verbs: Verbs): readonly string[] {
   if (isCount || found.length === 0)
     return [`${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${found.map(({ name }) => printable(name)).join(', ')}`}`];
   return renderTable(
     ['NODE', 'BECAUSE'].map((heading) => ({ heading })),
-    found.map(({ name, reasons }) => [printable(name), reasons.map((reason) => reasonWords(reason)).join('; ')]),
+    found.map(({ name, reasons }) => [printable(name), reasons.map((reason) => reasonWords(reason, verbs)).join('; ')]),
     dim,
   );
 }

@@ -1,7 +1,7 @@
 /** Whether the steps of a graph fit each other and what their verbs declare. Every graph passes it, whoever made it: the grammar, a language model, an earlier release. Pure. */
 import { termsFor, wordsFault } from '#agent/features/actions/orderable.ts';
 import { conditionsOf, type Graph, stagesOf, type Step, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
-import { named, type Verbs } from './verbs.ts';
+import { BUILT_IN, named, type Verbs } from './verbs.ts';
 
 const FINDING = 'scatter gather( filter)?( rank)?';
 const ONCE = `query (${FINDING} synthesize|(${FINDING} )?act)`;
@@ -12,6 +12,21 @@ export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
   const kinds = graph.map(({ kind }) => kind);
   if (!SEQUENCE.test(kinds.join(' '))) return `its steps are in an invalid order: ${kinds.join(', ')}`;
   return findingFault(graph, verbs) ?? actFault(graph, verbs);
+}
+
+/** The built-in verbs, and for each other query one with the columns that the graph uses. For checks that cannot ask which plugins are installed. */
+export function assumingInstalled(graph: Graph): Verbs {
+  const rank = stepOf(graph, 'rank');
+  const uses = [...conditionsOf(graph), ...(stepOf(graph, 'tell')?.conditions ?? []), ...(rank === undefined ? [] : [rank])];
+  const assumed = (stepOf(graph, 'scatter')?.questions ?? []).flatMap((name): Verbs['questions'] => {
+    if (named(BUILT_IN.questions, name) !== undefined) return [];
+    const used = uses
+      .filter(({ question }) => question === name)
+      .flatMap((use) => [use.column, ...Object.keys(('match' in use ? use.match : undefined) ?? {})]);
+    const columns = [...new Set(used)].map((column) => ({ name: column, text: column, unit: 'count' as const }));
+    return [{ name, summary: '', needs: 'a plugin', columns, isPrivate: false, tookMsMax: 0 }];
+  });
+  return { ...BUILT_IN, questions: [...BUILT_IN.questions, ...assumed] };
 }
 
 /** A schedule is confirmed and reported as one query or action. */

@@ -1,5 +1,6 @@
 /** The attempts that run on this node. Each is on disk before it starts, so asking for it again never starts it twice. */
 import type { DatabaseSync } from 'node:sqlite';
+import type { Listing } from '#agent/features/objects/contract.ts';
 import type { CallOptions } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
@@ -8,12 +9,13 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Authorizations } from './authorizations.ts';
 import type { AttemptId, AttemptReport, AttemptRequest, Outcome } from './contract.ts';
-import { kindOf } from './definition.ts';
+import { isGranted, kindOf } from './definition.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { callable, needsAdmin } from './methods.ts';
 import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';
 import { finishTask, startTask } from './run-task.ts';
+import { outcomeOf } from './stored-values.ts';
 import { Wakeup } from './timers.ts';
 
 /** Kept even if their runs seem to have ended, because this node's copy of the store can lag. */
@@ -100,7 +102,8 @@ export class Attempts {
     if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };
     stop.throwIfAborted();
     if (kind === 'run' || kind === 'skill') {
-      const { id, input } = await startTask(platform.as(principal), request);
+      if (isGranted(request.activity) && !isAuthorized) return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
+      const { id, input } = await startTask(platform.as(principal), request, stop);
       this.#setHandle(request, id);
       const outcome = await finishTask(platform.as(principal), id, request, stop);
       const problem = outcome.error === undefined ? null : await input;
@@ -124,20 +127,20 @@ export class Attempts {
   }
 
   /** The output of a streaming method is its last item. */
-  async #call({ activity }: AttemptRequest, principal: Principal, stop: AbortSignal): Promise<Outcome> {
+  async #call({ activity, isOutputUsed }: AttemptRequest, principal: Principal, stop: AbortSignal): Promise<Outcome> {
     const { call = '', with: input = {} } = activity;
     const api = this.#platform.as(principal).api as UntypedApi;
     const options: CallOptions = {
       signal: AbortSignal.any([stop, this.#platform.signal]),
     };
     let output: unknown;
-    if ((await callable(this.#platform.features, call)).streams === undefined) output = await api.call(call, input, options);
+    if (call === 'objects.list' && !Object.hasOwn(input ?? {}, 'limit')) output = await listAll(api, input ?? {}, options);
+    else if ((await callable(this.#platform.features, call)).streams === undefined) output = await api.call(call, input, options);
     else {
       for await (const item of api.stream(call, input, options)) output = item;
       stop.throwIfAborted();
     }
-    const json = JSON.stringify(output ?? null);
-    return Buffer.byteLength(json) > LIMITS.outputBytesMax ? { outputDropped: true } : { output: JSON.parse(json) };
+    return outcomeOf(this.#platform.api, output, isOutputUsed);
   }
 
   #interrupted(): Outcome {
@@ -176,4 +179,16 @@ export class Attempts {
   #end(id: string, outcome: Outcome): void {
     this.#database.prepare('UPDATE attempts SET outcome = ? WHERE id = ?').run(JSON.stringify(outcome), id);
   }
+}
+
+/** A step cannot loop over pages, and one page would silently leave files out. */
+async function listAll(api: UntypedApi, input: object, options: CallOptions): Promise<Listing> {
+  const all = (await api.call('objects.list', input, options)) as Listing;
+  while (all.next !== null) {
+    if (all.objects.length + all.folders.length > LIMITS.batchedItemsMax)
+      throw new Error(`the folder has more than ${String(LIMITS.batchedItemsMax)} files; give a longer prefix`);
+    const { objects, folders, next } = (await api.call('objects.list', { ...input, after: all.next }, options)) as Listing;
+    Object.assign(all, { objects: [...all.objects, ...objects], folders: [...all.folders, ...folders], next });
+  }
+  return all;
 }

@@ -10,10 +10,11 @@ import type { Principal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { defaultsOf } from './check.ts';
 import type { AttemptRequest } from './contract.ts';
-import { type Activity, activityOf, type Workflow } from './definition.ts';
-import { referencesOf, renderDeep, type Scope, splitTemplate } from './expressions.ts';
-import { renderActivity } from './render.ts';
+import { type Activity, activityOf, isGranted, type Workflow } from './definition.ts';
+import { referencesOf, render, renderDeep, type Scope, splitTemplate } from './expressions.ts';
+import { renderActivity, withoutScript } from './render.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
+import { toText } from './values.ts';
 
 /** Kept even when unused, because the store may not show a new definition or run yet. */
 const NEWEST_KEPT = 20;
@@ -73,7 +74,8 @@ export class Authorizations {
     if (permit === undefined || versionOf(permit.workflow) !== version) return undefined;
     if (this.#repositories.some(({ runs }) => (runs.get(run)?.endedAt ?? null) !== null)) return undefined;
     const { workflow, inputs, author } = permit;
-    if (!isAsWritten(activityOf(workflow.steps[step] ?? {}, role) ?? {}, activity, { inputs })) return undefined;
+    const written = withoutScript(activityOf(workflow.steps[step] ?? {}, role) ?? {});
+    if (!([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }))) return undefined;
     const { authority } = this.#platform;
     const principal = authority.ofAuthor(author, subjectOf(version), `workflow ${workflow.name}`);
     if (author !== undefined && authority.rightsOf(author, subjectOf(version)).role !== 'admin')
@@ -108,17 +110,28 @@ export class Authorizations {
 
 /** Only a value that the file takes from a step, an item or the trigger may differ from what this node renders itself. */
 function isAsWritten(written: Activity, actual: Activity, scope: Scope): boolean {
+  try {
+    return hasSameKeys(written, actual, scope);
+  } catch {
+    // The coordinator could not have rendered it this way either.
+    return false;
+  }
+}
+
+function hasSameKeys(written: Activity, actual: Activity, scope: Scope): boolean {
   return (Object.keys({ ...written, ...actual }) as (keyof Activity)[]).every((key) => {
     if (!isOpen(written[key])) return isDeepStrictEqual(renderActivity({ [key]: written[key] }, scope)[key], actual[key]);
+    if (isGranted(written) && key !== 'on' && key !== 'stdin') return hasClosedParts(written[key], actual[key], scope, (text) => toText(render(text, scope)));
     return (key !== 'with' && key !== 'args') || hasClosedParts(written[key], actual[key], scope);
   });
 }
 
-function hasClosedParts(written: unknown, actual: unknown, scope: Scope): boolean {
-  if (!isOpen(written)) return isDeepStrictEqual(renderDeep(written, scope), actual);
+function hasClosedParts(written: unknown, actual: unknown, scope: Scope, renderText?: (text: string) => string): boolean {
+  if (typeof written === 'string' && renderText !== undefined) return isOpen(written) || renderText(written) === actual;
+  if (!isOpen(written) && renderText === undefined) return isDeepStrictEqual(renderDeep(written, scope), actual);
   if (typeof written !== 'object' || written === null) return true;
   if (typeof actual !== 'object' || actual === null || !isDeepStrictEqual(Object.keys(written).sort(), Object.keys(actual).sort())) return false;
-  return Object.entries(written).every(([key, value]) => hasClosedParts(value, (actual as Scope)[key], scope));
+  return Object.entries(written).every(([key, value]) => hasClosedParts(value, (actual as Scope)[key], scope, renderText));
 }
 
 function isOpen(value: unknown): boolean {

@@ -1,4 +1,5 @@
 /** The needs of a workflow that this mesh cannot meet. A node that is only offline is no mistake: steps wait for it. */
+import { graphFault } from '#agent/features/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -6,9 +7,11 @@ import { activitiesOf, suggest } from './check.ts';
 import type { WorkflowProblem } from './contract.ts';
 import { type Activity, listOf, type Workflow } from './definition.ts';
 import { hasTemplate } from './expressions.ts';
+import { planOfQuery } from './from-plan.ts';
 import { referencesIn, templatesOf } from './graph.ts';
 import { renderActivity } from './render.ts';
 import { callable, declared, needsAdmin } from './methods.ts';
+import { installedVerbs } from './run-query.ts';
 import { selectedBy } from './selection.ts';
 
 type Inputs = Readonly<Record<string, string>>;
@@ -34,6 +37,16 @@ export async function checkAgainstMesh({ node, features, api }: Platform, workfl
       await check('skill', () => selectedBy(status, { ...selection, skill }));
     for (const other of ['except', 'without', 'any_of'] as const) await check(other, () => selectedBy(status, { [other]: activity[other] }));
     await check('pool', async () => validate((await declared(features, 'api', 'pools.cancel')).input, { pool }));
+    await check('query', async () => {
+      const plan = planOfQuery(activity);
+      const fault = activity.query?.ask === undefined ? undefined : graphFault(plan, await installedVerbs(api, plan));
+      if (fault !== undefined) throw new Error(fault);
+    });
+    await check('secrets', async () => {
+      const known = (await api.call('secrets.list', {})).map(({ name }) => name);
+      const unknown = Object.values(activity.secrets ?? {}).find((name) => !known.includes(name));
+      if (unknown !== undefined) throw new Error(`there is no secret '${unknown}'${suggest(unknown, known)}`);
+    });
     const key = call === undefined ? 'operation' : 'call';
     await check(key, async () => {
       const { input } = await (call === undefined ? declared(features, 'operations', operation ?? '') : callable(features, call));
@@ -57,7 +70,7 @@ function withInputs(activity: Activity, inputs: Inputs): Activity {
     const part: Activity = { [key]: activity[key] };
     const references = templatesOf(part).flatMap(([path, text]) => referencesIn(path, text));
     try {
-      return references.every(([root, name = '']) => root === 'inputs' && Object.hasOwn(inputs, name)) ? renderActivity(part, { inputs }) : {};
+      return references.every(([root, name = '']) => root === 'inputs' && Object.hasOwn(inputs, name)) ? renderActivity(part, { inputs, rules: 2 }) : {};
     } catch {
       // The step fails with this error if it is reached.
       return {};

@@ -1,8 +1,7 @@
 /** The mistakes in a workflow that can be found without a mesh. */
 import { wordsFault } from '#agent/features/actions/orderable.ts';
 import { actionOf, ACTIONS } from '#agent/features/actions/registry.ts';
-import { graphFault } from '#agent/features/plans/type-check.ts';
-import { BUILT_IN } from '#agent/features/plans/verbs.ts';
+import { assumingInstalled, graphFault } from '#agent/features/plans/type-check.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isTimeZone } from '#core/node/time-zone.ts';
@@ -13,6 +12,7 @@ import {
   type Activity,
   activityOf,
   hasSelection,
+  isGranted,
   type Kind,
   kindOf,
   KINDS,
@@ -20,6 +20,7 @@ import {
   millisOf,
   ROLES,
   type Step,
+  STREAMS,
   type Trigger,
   TRIGGER_KINDS,
   type Workflow,
@@ -33,7 +34,7 @@ import { isTimed, nextAfter } from './timing.ts';
 const COMMAND_KEYS = ['on', 'needs', 'env', 'stdin', 'memory', 'download', 'upload', 'repeatable', 'timeout', 'retry'];
 const SELECTION_KEYS = ['on', 'needs', 'except', 'without', 'any_of'];
 const KEYS: Readonly<Record<Kind, readonly string[]>> = {
-  run: [...COMMAND_KEYS, 'image'],
+  run: [...COMMAND_KEYS, 'image', 'grant', 'secrets'],
   skill: [...COMMAND_KEYS, 'args'],
   pool: ['with', 'timeout', 'retry'],
   call: ['with', 'on', 'needs', 'repeatable', 'timeout', 'retry'],
@@ -47,6 +48,13 @@ const KEYS: Readonly<Record<Kind, readonly string[]>> = {
 const FIELDS = new Map([
   ['steps', ['output', 'state', 'error', 'node']],
   ['run', ['id', 'workflow', 'date']],
+]);
+
+const ROOT_ADVICE = new Map([
+  ['secrets', 'give the step `secrets: { VARIABLE: NAME }`, and write "$VARIABLE"'],
+  ['env', 'write "$NAME" in the script, or use inputs.NAME'],
+  ['matrix', 'give the step `for_each`, and write ${{ item }}'],
+  ['needs', 'write steps.NAME.output'],
 ]);
 
 export function suggest(typed: string, known: readonly string[]): string {
@@ -115,7 +123,8 @@ function* checkStep(step: Step, workflow: Workflow): Generator<WorkflowProblem, 
   if (step.concurrency !== undefined && step.for_each === undefined) yield { path: ['concurrency'], text: 'applies only with `for_each`' };
   if (typeof step.for_each === 'string' && !hasTemplate(step.for_each))
     yield { path: ['for_each'], text: 'expected a list such as [a, b], or an expression such as ${{ steps.list.output }}' };
-  if (Array.isArray(step.for_each) && step.for_each.length > LIMITS.itemsMax) yield { path: ['for_each'], text: `at most ${String(LIMITS.itemsMax)} items` };
+  if (Array.isArray(step.for_each) && step.for_each.length > LIMITS.itemsMax && step.compensate !== undefined)
+    yield { path: ['for_each'], text: `at most ${String(LIMITS.itemsMax)} items can have a compensation` };
   for (const [path, text] of templatesOf(step))
     try {
       const hasItem = step.for_each !== undefined && path[0] !== 'for_each' && path[0] !== 'if';
@@ -130,6 +139,7 @@ function checkReference([root = '', name = '', field]: readonly string[], { step
     if (!known.includes(typed)) throw new Error(`there is no ${what} '${typed}'${suggest(typed, known)}`);
   };
   if ((root === 'item' || root === 'index') && !hasItem) throw new Error(`'${root}' exists only for the items of a \`for_each\` step`);
+  if (ROOT_ADVICE.has(root)) throw new Error(`'${root}' is unknown; ${ROOT_ADVICE.get(root) ?? ''}`);
   if (!['steps', 'inputs', 'trigger', 'run', 'item', 'index'].includes(root))
     throw new Error(`'${root}' is unknown; write steps.NAME.output or inputs.NAME, and put text in single quotes`);
   if (root === 'inputs') expect('input', name, Object.keys(inputs));
@@ -145,14 +155,20 @@ function* checkActivity(activity: Activity): Generator<WorkflowProblem, undefine
   for (const key of Object.keys(activity)) if (key !== kind && !KEYS[kind].includes(key)) yield { path: [key], text: `does not apply to \`${kind}\` steps` };
   if (['run', 'skill', 'call'].includes(kind) && listOf(activity.on).length > 1)
     yield { path: ['on'], text: 'expected one node; for several, list them in `for_each` and write on: ${{ item }}' };
+  if (kind === 'run' && isGranted(activity) && activity.on === undefined)
+    yield { path: [activity.grant === undefined ? 'secrets' : 'grant'], text: 'the voters approve this for one node; name it with `on: NODE`' };
   const timeoutMs = millisOf(activity.timeout ?? 1);
   if (timeoutMs === 0) yield { path: ['timeout'], text: 'must be more than 0' };
   if ((kind === 'run' || kind === 'skill') && timeoutMs > TASK_LIMITS.timeoutMsMax) yield { path: ['timeout'], text: 'a command runs for at most 24h' };
   for (const key of ['download', 'upload'] as const)
     for (const file of Object.keys(activity[key] ?? {}))
-      if (!/^(?!\.\.?$)[^/$\p{Cc}]{1,200}$/u.test(file)) yield { path: [key, file], text: 'expected a plain file name, without a folder or an expression' };
+      if (file !== STREAMS[key] && !/^(?!\.\.?$)[^/$\p{Cc}]{1,200}$/u.test(file))
+        yield { path: [key, file], text: 'expected a plain file name, without a folder or an expression' };
+  if (activity.stdin !== undefined && activity.download?.[STREAMS.download] !== undefined)
+    yield { path: ['stdin'], text: 'the download is the standard input already; remove one' };
   if (activity.query?.ask !== undefined) {
-    const fault = graphFault(planOfQuery(activity), BUILT_IN);
+    const plan = planOfQuery(activity);
+    const fault = graphFault(plan, assumingInstalled(plan));
     if (fault !== undefined) yield { path: ['query'], text: fault };
   } else if (Object.keys(activity.query ?? {}).length > 0) yield { path: ['query'], text: 'list the questions in `ask`' };
   if (activity.action === undefined) return;

@@ -9,7 +9,7 @@ import { nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { activity, ROLES, workflowSchema } from './definition.ts';
 import { errors } from './errors.ts';
-import { runRecord, stepRecord } from './records.ts';
+import { runRecord, skippedTimes, stepRecord, storedValue } from './records.ts';
 import type { Answers, Draft, ScheduleView } from './schedule.ts';
 
 const reference = z.string().min(1).max(80);
@@ -35,6 +35,7 @@ export const workflowView = z.object({
   triggers: z.array(z.string()),
   nextAt: z.number().nullable(),
   author: z.string().nullable().optional().describe('who saved it; null if an older agent did'),
+  skipped: skippedTimes.optional().describe('times at which a trigger started no run'),
 });
 export const approvalView = z.object({ run: z.string(), workflow: z.string(), step: z.string(), message: z.string() });
 export const logView = z.object({ step: z.string(), attempt: z.int(), node: z.string().nullable(), stream: z.enum(['stdout', 'stderr']), text: z.string() });
@@ -53,10 +54,12 @@ const attemptRequest = attemptId.extend({
   workflow: reference.optional(),
   reason: z.string(),
   timeoutMs: z.number(),
+  isOutputUsed: z.boolean().optional(),
 });
 const outcome = z.object({
   output: z.unknown().optional(),
   outputDropped: z.literal(true).optional(),
+  outputObject: storedValue.optional(),
   stored: versions.optional(),
   error: z.string().optional(),
   interrupted: z.literal(true).optional(),
@@ -260,13 +263,13 @@ export const contract = {
     WORKFLOW_REVERTED: "`robonet sentinel undo` reverted a node's change to a workflow",
     WORKFLOW_SUSPENDED: "a workflow's triggers start nothing, because its author has lost their rights; adopt or remove it",
     WORKFLOW_NO_AUTHOR: 'an older agent saved a workflow with steps that need an admin, so no revocation ends them; adopt it',
-    WORKFLOW_MISSED: 'a time was skipped because no coordinator was running then, and the trigger has `catch_up: none`',
+    WORKFLOW_MISSED: 'a time was skipped: the run before it had not ended, or no coordinator was running and the trigger has `catch_up: none`',
     WORKFLOWS_STALLED: 'the coordinator cannot write to the store, for example because it is full; runs continue when it can',
     WORKFLOW_APPROVAL: 'a step waits for `robonet workflow approve` or `reject`',
     SCHEDULE_RAN: 'a schedule ran with a different result than last time; see `robonet schedule show`',
     SCHEDULE_TELLS: 'the condition of a schedule is met; it stays in the status until a run finds nothing, or `robonet schedule dismiss`',
     SCHEDULE_FAILED: 'a run of a schedule failed; the event says why, and it runs again at its next time',
-    SCHEDULE_MISSED: 'a scheduled action was skipped because no coordinator was running at its time',
+    SCHEDULE_MISSED: 'a time of a schedule was skipped: the run before it had not ended, or no coordinator was running for an action',
     SCHEDULES_DAMAGED: 'the file of schedules is damaged; the event says how many are left. Add the missing ones again',
   },
 } as const satisfies Contract;

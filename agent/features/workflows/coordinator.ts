@@ -1,6 +1,7 @@
 /** The node that holds the lease runs every unfinished run, fires the triggers and prunes the history. */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isStoreInUse } from '#agent/features/objects/usage.ts';
 import type { Gathered } from '#agent/features/plans/findings.ts';
 import { stepOf } from '#agent/features/plans/graph.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -18,10 +19,12 @@ import { prune } from './retention.ts';
 import { type HostContext, notifyOwner, RunHost } from './run-host.ts';
 import { Scheduler } from './scheduler.ts';
 import { describeFailure, scheduleStatus, workflowStatus } from './status.ts';
+import { removeUnused } from './stored-values.ts';
 import { Wakeup } from './timers.ts';
 
 const PRUNE_MS_MIN = 1_000;
 const PRUNE_MS_MAX = 600_000;
+const SWEEP_MS = 3_600_000;
 const RESTART_MS = 5_000;
 /** A record's key and its overhead in the store. */
 const KEY_BYTES = 80;
@@ -33,6 +36,7 @@ export class Coordinator {
   readonly #platform: Platform;
   readonly #repository: Repository;
   readonly #settledAt: Millis;
+  #sweptAt = -Infinity;
 
   constructor(platform: Platform, repository: Repository) {
     this.#platform = platform;
@@ -84,9 +88,19 @@ export class Coordinator {
       await prune(term, this.#platform.clock.now().wall, this.#platform.store.raw.budget()).catch((error: unknown) =>
         this.#log('the history was not pruned', error),
       );
+      await this.#sweep(term).catch((error: unknown) => this.#log('unused values were not removed', error));
       for (const name of this.answers.keys()) if (this.#repository.saved.get(name) === undefined) this.answers.delete(name);
       await wakeup.sleep(PRUNE_MS_MAX, signal);
     }
+  }
+
+  /** Only the coordinator of the replicated store, which has a fence, knows all records. */
+  async #sweep({ fence }: Term): Promise<void> {
+    const { api, clock, node, state } = this.#platform;
+    if (fence.length === 0 || !isStoreInUse(node) || clock.now().mono - this.#sweptAt < SWEEP_MS) return;
+    this.#sweptAt = clock.now().mono;
+    const records = this.#repository.steps.list().map(({ value }) => value);
+    await removeUnused(api, records, state.retention.cutoff(LIMITS.storedValueMsMin));
   }
 
   async #execute(context: HostContext, id: string, cancelled: AbortSignal): Promise<void> {

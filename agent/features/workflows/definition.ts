@@ -1,5 +1,6 @@
 /** The workflow file format. The published JSON Schema is generated from it; `check.ts` has the rules that span fields. */
 import * as z from 'zod';
+import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -66,7 +67,7 @@ export const activity = z.strictObject({
   sleep: duration.optional(),
 
   args: z.array(z.string()).optional().describe('a list of arguments for a skill or an action'),
-  with: z.unknown().optional().describe('the input of a pool job, a call or an operation'),
+  with: z.unknown().optional().meta({ description: 'the input of a pool job, a call or an operation', spelling: 'check' }),
   on: texts.optional().describe('the name of a node; for an action, operation or query also a list'),
   needs: texts.optional().describe('what a node must have, as with `robonet run --needs`'),
   all: z.boolean().optional().describe('true, for an action on every node'),
@@ -88,8 +89,8 @@ export const activity = z.strictObject({
     .refine((typed) => parseBytes(typed).kind === 'value')
     .optional()
     .describe('a memory limit such as 256M'),
-  download: z.record(text, text).optional().describe('stored files to put into the working directory, as FILE: STORED-NAME'),
-  upload: z.record(text, text).optional().describe('files to store afterwards, as FILE: STORED-NAME'),
+  download: z.record(text, text).optional().describe('stored files to put into the working directory, as FILE: STORED-NAME; /dev/stdin streams one'),
+  upload: z.record(text, text).optional().describe('files to store afterwards, as FILE: STORED-NAME; /dev/stdout streams the output'),
   default: z.enum(['approve', 'reject']).optional().describe('approve or reject: the answer when an approval times out'),
   timeout: duration.optional(),
   retry: z
@@ -97,6 +98,11 @@ export const activity = z.strictObject({
     .optional()
     .meta({ description: `up to ${String(LIMITS.retriesMax)} retries, as a number or as { limit: 3, delay: 10s }`, aliases: ['retries'] }),
   repeatable: z.boolean().optional().describe('true if the step may start again elsewhere while its node is unreachable'),
+  grant: grantSchema.optional().describe('what a command gets beyond the sandbox: user, devices, write and workdir'),
+  secrets: z
+    .record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), text.max(128))
+    .optional()
+    .describe('secrets for the environment of a command, as VARIABLE: SECRET-NAME'),
 });
 
 const step = z
@@ -112,7 +118,7 @@ const step = z
     for_each: z
       .union([text, z.array(z.unknown())])
       .optional()
-      .describe('a list, or an expression that gives one; the step runs once for each `item`'),
+      .meta({ description: 'a list, or an expression that gives one; the step runs once for each `item`', spelling: 'keep' }),
     concurrency: z.int().min(1).max(LIMITS.itemsMax).optional().describe('how many items run at once'),
     fallback: activity.optional().describe('what to do once all retries have failed, such as { run: ./plan-b }'),
     compensate: activity.optional().describe('what undoes this step if the run fails or is cancelled, such as { run: ./undo }'),
@@ -165,6 +171,13 @@ export function millisOf(checked: string | number): Millis {
 export function listOf(value: string | readonly string[] | undefined): readonly string[] {
   return typeof value === 'string' ? [value] : (value ?? []);
 }
+
+export function isGranted({ grant, secrets }: Activity): boolean {
+  return (grant ?? secrets) !== undefined;
+}
+
+/** The file names that stand for the command's input and output. */
+export const STREAMS = { download: '/dev/stdin', upload: '/dev/stdout' } as const;
 
 export const ROLES = ['main', 'fallback', 'compensate'] as const;
 export type Role = (typeof ROLES)[number];

@@ -4,11 +4,12 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { AttemptRequest, Outcome } from './contract.ts';
-import { type Activity, listOf } from './definition.ts';
+import { type Activity, isGranted, listOf } from './definition.ts';
 import type { Result, Work } from './executor.ts';
 import { needsAdmin } from './methods.ts';
 import type { RunRecord } from './records.ts';
 import { selectorOf } from './selection.ts';
+import { storeText } from './stored-values.ts';
 
 const PAUSE_MS = 400;
 /** The first call returns early, so that `workflow logs` soon knows the task. */
@@ -28,15 +29,36 @@ export class Dispatcher {
   }
 
   async perform(run: RunRecord, work: Work, reason: string): Promise<Result> {
-    const { key, number, step, role, activity, timeoutMs, versions } = work;
-    const nodeId = work.attempts().at(-1)?.nodeId ?? (await this.#place(run, work));
+    const { key, number, step, role, timeoutMs, isOutputUsed } = work;
+    const { attachments = {}, ...activity } = work.activity;
+    const versions = { ...work.versions };
+    for (const [file, text] of Object.entries(attachments)) {
+      const stored = await storeText(this.#platform.api, text);
+      activity.download = { ...activity.download, [file]: stored.name };
+      versions[stored.name] = stored.version;
+    }
+    const nodeId = work.attempts().at(-1)?.nodeId ?? (await this.#place(run, { ...work, activity }));
     const name = this.#platform.members.list().find(({ aid }) => aid === nodeId)?.name ?? work.attempts().at(-1)?.node ?? nodeId;
     const endSpan = this.#platform.spans.begin(run.id, `step ${key}`, nodeId);
     try {
-      await work.update({ state: 'running', note: null }, { node: name, nodeId });
+      await work.update({ state: 'running', note: null }, { node: (isGranted(activity) ? listOf(activity.on)[0] : undefined) ?? name, nodeId });
       return await this.#follow(
         { aid: nodeId, name },
-        { run: run.id, workflow: run.workflow, version: run.version, author: run.author, key, number, step, role, activity, reason, timeoutMs, versions },
+        {
+          run: run.id,
+          workflow: run.workflow,
+          version: run.version,
+          author: run.author,
+          key,
+          number,
+          step,
+          role,
+          activity,
+          reason,
+          timeoutMs,
+          versions,
+          isOutputUsed,
+        },
         work,
       );
     } finally {
@@ -80,6 +102,8 @@ export class Dispatcher {
   async #candidates({ origin }: RunRecord, activity: Activity): Promise<readonly string[] | string> {
     const { api, members, features, node } = this.#platform;
     if (await needsAdmin(features, activity)) {
+      const [target] = isGranted(activity) ? listOf(activity.on) : [];
+      if (target !== undefined && !this.#isOnline(members.find(target).aid)) return `${members.find(target).name} is unreachable`;
       if (this.#isOnline(origin)) return [origin];
       if (activity.action !== undefined) return [members.self().aid];
       return `${members.find(origin).name} is unreachable, and only it has the admin's authorization`;

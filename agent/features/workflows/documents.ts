@@ -30,6 +30,8 @@ export const documents = {
     definition: z.unknown().describe('the file as it was read'),
     steps: z.array(z.strictObject({ name: text, after: z.array(text) })),
     meshChecked: flag.describe('false if no agent answered'),
+    triggers: z.array(z.strictObject({ trigger: text, timezone: text, next: z.array(z.number()).describe('its next five times') })),
+    warnings: z.array(text),
   }).describe('`workflow check`'),
   'workflow-run': documentOf('workflow-run', runView.shape).describe('`workflow run`, `workflow show`, `workflow retry`, `workflow cancel`'),
   'workflow-list': documentOf('workflow-list', { workflows: z.array(workflowView), runs: z.array(runRecord) }).describe('`workflow list`'),

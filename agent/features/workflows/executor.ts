@@ -6,13 +6,15 @@ import { createHash } from 'node:crypto';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
+import { failureNote, type ItemResult, resultOf } from './batches.ts';
 import type { Outcome } from './contract.ts';
-import { type Activity, activityOf, millisOf, type Role, type Workflow } from './definition.ts';
-import { conditionSource, evaluate, isTrue, renderDeep, type Scope, toList } from './expressions.ts';
-import { graphOf, type Vertex } from './graph.ts';
+import { type Activity, activityOf, isGranted, millisOf, type Role, STREAMS, type Workflow } from './definition.ts';
+import { holds, renderDeep, type Scope } from './expressions.ts';
+import { graphOf, outputsUsedBy, type Vertex } from './graph.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
-import { type Attempt, COMPENSATION, isFinished, itemKey, PENDING, type RunRecord, type StepRecord } from './records.ts';
-import { renderActivity } from './render.ts';
+import { type Attempt, COMPENSATION, isFinished, itemKey, PENDING, type RunRecord, type StepRecord, type StoredValue } from './records.ts';
+import { renderActivity, type Rendered } from './render.ts';
+import { toList } from './values.ts';
 
 /** One attempt, as the host sees it. */
 export interface Work {
@@ -21,7 +23,9 @@ export interface Work {
   readonly key: string;
   /** From 1. */
   readonly number: number;
-  readonly activity: Activity;
+  readonly activity: Rendered;
+  /** Another step reads its output. */
+  readonly isOutputUsed: boolean;
   /** Aborted by a cancellation, by the timeout, and when the executor stops. */
   readonly signal: AbortSignal;
   readonly timeoutMs: Millis;
@@ -47,6 +51,11 @@ export interface Host {
   save(key: string, record: StepRecord): Promise<void>;
   /** Saves it with the next record, or after a moment. */
   saveLater(key: string, record: StepRecord): void;
+  /** Deletes the record with the next save. */
+  forget(key: string): void;
+  /** Puts a value into the object store. */
+  store(value: unknown): Promise<StoredValue>;
+  load(stored: StoredValue): Promise<unknown>;
   /** Starts the attempt, or follows it if an earlier executor started it. Throwing fails the attempt. */
   perform(work: Work): Promise<Result>;
   /** Ends an attempt early. Returns its outcome if it had succeeded already, or why it may still be running. */
@@ -55,7 +64,7 @@ export interface Host {
 
 export interface Execution {
   readonly workflow: Workflow;
-  readonly run: Pick<RunRecord, 'id' | 'inputs' | 'trigger' | 'startedAt' | 'retry'>;
+  readonly run: Pick<RunRecord, 'id' | 'inputs' | 'trigger' | 'startedAt' | 'retry' | 'rules'>;
   readonly records: Map<string, StepRecord>;
   /** The records of the run that this one retries. */
   readonly previous: ReadonlyMap<string, StepRecord>;
@@ -67,6 +76,8 @@ interface Instance {
   readonly vertex: Vertex;
   readonly key: string;
   readonly scope: Scope;
+  /** Its result in the run that this one retries, if no record holds that. */
+  readonly earlier?: StepRecord | undefined;
 }
 
 export class Executor {
@@ -74,6 +85,9 @@ export class Executor {
   readonly #execution: Execution;
   readonly #records: Map<string, StepRecord>;
   readonly #scope: Scope;
+  /** The steps whose output another step reads, and those outputs that came from the object store. */
+  readonly #used: ReadonlySet<string>;
+  readonly #loaded = new Map<string, unknown>();
   #order = 0;
   #outputBytes = 0;
   #items = 0;
@@ -88,10 +102,11 @@ export class Executor {
       this.#outputBytes += sizeOf(output);
       this.#items += items;
     }
+    this.#used = new Set(Object.values(workflow.steps).flatMap(outputsUsedBy));
     const steps = {};
     for (const name of Object.keys(workflow.steps)) Object.defineProperty(steps, name, { get: () => this.#valuesOf(name) });
     const date = new Date(run.startedAt).toISOString().slice(0, 10);
-    this.#scope = { steps, inputs: run.inputs, trigger: run.trigger, run: { id: run.id, workflow: workflow.name, date } };
+    this.#scope = { rules: run.rules, steps, inputs: run.inputs, trigger: run.trigger, run: { id: run.id, workflow: workflow.name, date } };
   }
 
   /** Rejects if the host's signal aborts. */
@@ -116,37 +131,112 @@ export class Executor {
     if (isFinished(record)) return;
     let instances: readonly Instance[];
     try {
+      await this.#loadOutputs(vertex);
       const skipped = record.state === 'pending' ? this.#reasonToSkip(vertex) : undefined;
       if (skipped !== undefined) return this.#finish(name, skipped);
       instances = this.#instancesOf(vertex);
-      if (step.for_each !== undefined && record.items === undefined) this.#countItems(instances.length);
+      if (step.for_each !== undefined && record.items === undefined) this.#countItems(instances.length, vertex);
+      if (instances.length > LIMITS.itemsMax) return await this.#runBatches(vertex, instances);
     } catch (error) {
+      this.#host.signal.throwIfAborted();
       return this.#finish(name, { state: 'failed', note: errorText(error) });
     }
     if (step.for_each === undefined) return this.#runInstance({ vertex, key: name, scope: this.#scope });
     this.#updateLater(name, { state: 'running', items: instances.length });
-    const queue = instances.values();
-    const worker = async (): Promise<void> => {
-      for (const instance of queue) await this.#runInstance(instance);
-    };
-    await Promise.all(Array.from({ length: step.concurrency ?? LIMITS.concurrencyDefault }, worker));
-    const items = instances.map(({ key }) => this.#get(key));
+    const items = await this.#runItems(vertex, instances);
     const failed = items.filter(({ state }) => state === 'failed');
     if (items.some(({ state }) => state === 'cancelled')) return this.#finish(name, { state: 'cancelled' });
     if (failed.length === 0)
       return this.#finish(name, { state: 'succeeded', ...(items.every(({ reused }) => reused) && this.#mayReuse(vertex) && { reused: true }) });
     return this.#finish(name, {
       state: 'failed',
-      note: errorText(`${String(failed.length)} of ${String(items.length)} items failed: ${failed[0]?.note ?? ''}`),
+      note: errorText(failureNote(failed.length, items.length, failed[0]?.note ?? null)),
     });
   }
 
-  #countItems(count: number): void {
-    if (count > LIMITS.itemsMax || this.#items + count > LIMITS.runItemsMax)
-      throw new Error(
-        `${String(count)} items are too many: a step takes ${String(LIMITS.itemsMax)} and a run ${String(LIMITS.runItemsMax)}; use \`robonet map\``,
-      );
-    this.#items += count;
+  async #runItems({ step }: Vertex, instances: readonly Instance[]): Promise<readonly StepRecord[]> {
+    const queue = instances.values();
+    const worker = async (): Promise<void> => {
+      for (const instance of queue) await this.#runInstance(instance);
+    };
+    await Promise.all(Array.from({ length: step.concurrency ?? LIMITS.concurrencyDefault }, worker));
+    return instances.map(({ key }) => this.#get(key));
+  }
+
+  async #runBatches(vertex: Vertex, instances: readonly Instance[]): Promise<void> {
+    const { name } = vertex;
+    const before = this.#execution.previous.get(name)?.batches?.done ?? [];
+    let batches = this.#get(name).batches ?? { items: instances.length, failed: 0, firstError: null, done: [] };
+    for (let from = batches.done.length * LIMITS.itemsMax; from < instances.length; from += LIMITS.itemsMax) {
+      await this.#update(name, { state: 'running', note: `${String(from)} of ${String(instances.length)} items done`, batches });
+      const stored = before[batches.done.length];
+      const earlier = stored === undefined ? [] : ((await this.#host.load(stored)) as ItemResult[]);
+      const batch = instances
+        .slice(from, from + LIMITS.itemsMax)
+        .map((one, index) => ({ ...one, earlier: earlier[index] && { ...PENDING, ...earlier[index] } }));
+      const items = await this.#runItems(vertex, batch);
+      if (items.some(({ state }) => state === 'cancelled')) return this.#finish(name, { state: 'cancelled' });
+      const failed = items.filter(({ state }) => state === 'failed');
+      const kept = new Set(failed.slice(0, Math.max(0, LIMITS.failedItemsKeptMax - batches.failed)));
+      const done = [...batches.done, await this.#host.store(await this.#resultsOf(name, items))];
+      batches = { ...batches, failed: batches.failed + failed.length, firstError: batches.firstError ?? failed[0]?.note ?? null, done };
+      await this.#update(name, { batches });
+      for (const { key } of batch.filter((one) => !kept.has(this.#get(one.key)))) {
+        this.#outputBytes -= sizeOf(this.#get(key).output);
+        this.#records.delete(key);
+        this.#host.forget(key);
+      }
+    }
+    const { failed, items, firstError } = batches;
+    return this.#finish(
+      name,
+      failed === 0 ? { state: 'succeeded', note: `${String(items)} items` } : { state: 'failed', note: errorText(failureNote(failed, items, firstError)) },
+    );
+  }
+
+  /** With the outputs, as far as they fit and are used. */
+  async #resultsOf(name: string, items: readonly StepRecord[]): Promise<readonly ItemResult[]> {
+    const fits = items.reduce((sum, { outputObject }) => sum + (outputObject?.bytes ?? 0), 0) <= LIMITS.storedOutputBytesMax;
+    const results: ItemResult[] = [];
+    for (const item of items) {
+      const isLoaded = item.outputObject !== undefined && fits && this.#used.has(name);
+      results.push(isLoaded ? { state: item.state, digest: item.digest, output: await this.#host.load(item.outputObject) } : resultOf(item));
+    }
+    return results;
+  }
+
+  /** Fetches the outputs that the step reads from the object store. One that is too large stays there, and fails the expression that uses it. */
+  async #loadOutputs({ step }: Vertex): Promise<void> {
+    for (const name of outputsUsedBy(step)) {
+      const { items, batches } = this.#get(name);
+      const keys = items === undefined ? [name] : Array.from({ length: items }, (_, index) => itemKey(name, index));
+      const objects = keys.flatMap((key) => this.#get(key).outputObject ?? []);
+      const bytes = [...(objects.length > 1 ? objects : []), ...(batches?.done ?? [])].reduce((sum, stored) => sum + stored.bytes, 0);
+      if (bytes > LIMITS.storedOutputBytesMax || this.#loaded.has(name)) continue;
+      for (const key of keys) {
+        const { outputObject } = this.#get(key);
+        if (outputObject !== undefined && !this.#loaded.has(key)) this.#loaded.set(key, await this.#host.load(outputObject));
+      }
+      const results: ItemResult[] = [];
+      for (const stored of batches?.done ?? []) results.push(...((await this.#host.load(stored)) as ItemResult[]));
+      if (batches !== undefined && results.every(({ outputDropped }) => outputDropped !== true))
+        this.#loaded.set(
+          name,
+          results.map(({ output = null }) => output),
+        );
+    }
+  }
+
+  #countItems(count: number, { step }: Vertex): void {
+    const [itemsMax, held] = [step.compensate === undefined ? LIMITS.batchedItemsMax : LIMITS.itemsMax, Math.min(count, LIMITS.itemsMax)];
+    if (count > itemsMax || this.#items + held > LIMITS.runItemsMax) {
+      const limit =
+        count > itemsMax
+          ? `a step ${step.compensate === undefined ? '' : 'with a compensation '}takes ${String(itemsMax)}`
+          : `a run holds ${String(LIMITS.runItemsMax)}`;
+      throw new Error(`${String(count)} items are too many: ${limit}; use \`robonet map\``);
+    }
+    this.#items += held;
   }
 
   #reasonToSkip({ step, after }: Vertex): Partial<StepRecord> | undefined {
@@ -157,14 +247,18 @@ export class Executor {
     if (when === 'success' && failed !== undefined) return { state: 'skipped', note: `${failed} did not succeed`, blocked: true };
     if (when === 'success' && after.length > 0 && after.every((name) => this.#get(name).state === 'skipped'))
       return { state: 'skipped', note: `${after.join(', ')} did not run` };
-    if (step.if !== undefined && !isTrue(evaluate(conditionSource(step.if), this.#scope))) return { state: 'skipped', note: 'its condition is false' };
+    if (step.if !== undefined && !holds(step.if, this.#scope)) return { state: 'skipped', note: 'its condition is false' };
     return undefined;
   }
 
   #instancesOf(vertex: Vertex): readonly Instance[] {
     const { name, step } = vertex;
     if (step.for_each === undefined) return [{ vertex, key: name, scope: this.#scope }];
-    return toList(renderDeep(step.for_each, this.#scope)).map((item, index) => ({ vertex, key: itemKey(name, index), scope: { ...this.#scope, item, index } }));
+    const items = toList(
+      renderDeep(step.for_each, this.#scope, (value) => value),
+      this.#scope.rules ?? 1,
+    );
+    return items.map((item, index) => ({ vertex, key: itemKey(name, index), scope: { ...this.#scope, item, index } }));
   }
 
   /** As in make: a result is stale if a step before it ran again. */
@@ -187,7 +281,7 @@ export class Executor {
     } catch (error) {
       return this.#finish(key, { state: 'failed', note: errorText(error) });
     }
-    const earlier = previous.get(key);
+    const earlier = instance.earlier ?? previous.get(key);
     if (earlier?.state === 'succeeded' && earlier.digest === digest && !previous.has(key + COMPENSATION) && this.#mayReuse(vertex)) {
       this.#outputBytes += sizeOf(earlier.output);
       return this.#finish(key, { ...earlier, reused: true });
@@ -201,6 +295,7 @@ export class Executor {
 
   /** One at a time, the last finished step first. A failed compensation does not stop the others. */
   async #compensate(graph: readonly Vertex[]): Promise<void> {
+    for (const vertex of graph) if (vertex.step.compensate !== undefined) await this.#loadOutputs(vertex).catch(() => undefined); // using it fails the compensation
     const done = graph
       .filter(({ name, step }) => step.compensate !== undefined && (step.for_each === undefined || this.#get(name).items !== undefined))
       .flatMap((vertex) => this.#instancesOf(vertex))
@@ -212,7 +307,8 @@ export class Executor {
       const { compensate = {} } = instance.vertex.step;
       const node = this.#get(instance.key).attempts.at(-1)?.nodeId ?? null;
       const staysOnNode = (compensate.run ?? compensate.skill) !== undefined && (compensate.on ?? compensate.needs) === undefined && node !== null;
-      const activity = (): Activity => renderActivity(staysOnNode ? { ...compensate, on: node } : compensate, instance.scope);
+      const on = isGranted(instance.vertex.step) ? instance.vertex.step.on : (node ?? undefined);
+      const activity = (): Activity => renderActivity(staysOnNode ? { ...compensate, on } : compensate, instance.scope);
       await this.#finish(key, await this.#withRetries({ ...instance, key }, 'compensate', activity, new AbortController().signal));
     }
   }
@@ -234,7 +330,7 @@ export class Executor {
       if (last?.endedAt !== null) {
         const failures = own.filter(({ lost }) => lost !== true).length;
         if (failures > limit || own.length - failures > LIMITS.retriesMax)
-          return { state: 'failed', note: last?.error ?? null, ...(failedOutput !== undefined && this.#keep(failedOutput, false)) };
+          return { state: 'failed', note: last?.error ?? null, ...(failedOutput !== undefined && (await this.#keep(vertex, { output: failedOutput }))) };
         if (last !== undefined && last.lost !== true) {
           const delayMs = Math.min(firstDelayMs * 2 ** (failures - 1), Math.max(firstDelayMs, LIMITS.retryDelayMsMax));
           await this.#update(key, { state: 'waiting', note: `retry ${String(failures)} of ${String(limit)} after ${formatDuration(delayMs)}` });
@@ -248,14 +344,16 @@ export class Executor {
           endedAt: null,
           error: null,
           ...(role === 'fallback' && { fallback: true }),
+          ...(activity.upload?.[STREAMS.upload] !== undefined && { isStdoutStored: true }),
         };
         this.#updateLater(key, { state: 'running', note: null, attempts: [...this.#get(key).attempts, attempt] });
       }
-      const { output, outputDropped, stored, error, lost } = await this.#attempt(vertex.name, role, key, activity, cancelled);
+      const result = await this.#attempt(vertex.name, role, key, activity, cancelled);
+      const { output, stored, error, lost } = result;
+      const kept = error === undefined ? await this.#keep(vertex, result) : {};
       const note = error === undefined ? null : errorText(error);
       this.#change(key, {}, { endedAt: this.#host.now(), error: note, ...(lost && { lost }) });
-      if (note === null)
-        return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...this.#keep(output, outputDropped), ...(stored && { stored }) };
+      if (note === null) return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...kept, ...(stored && { stored }) };
       if (cancelled.aborted) return { state: 'cancelled', note };
       failedOutput = output;
     }
@@ -275,6 +373,7 @@ export class Executor {
       key,
       number: attempts().length,
       activity,
+      isOutputUsed: role !== 'compensate' && this.#used.has(step),
       signal: interrupted.signal,
       timeoutMs,
       versions: this.#versionsFor(activity),
@@ -323,19 +422,27 @@ export class Executor {
     this.#host.signal.throwIfAborted();
   }
 
-  #keep(output: unknown, isDropped: boolean | undefined): Partial<StepRecord> {
+  async #keep({ name }: Vertex, { output, outputDropped, outputObject }: Outcome): Promise<Partial<StepRecord>> {
+    if (outputDropped === true) return { outputDropped, ...(outputObject && { outputObject }) };
     const bytes = sizeOf(output);
-    if (isDropped === true || bytes > LIMITS.outputBytesMax || this.#outputBytes + bytes > LIMITS.runOutputBytesMax) return { outputDropped: true };
-    this.#outputBytes += bytes;
-    return { output: output ?? null };
+    if (bytes <= LIMITS.outputBytesMax && this.#outputBytes + bytes <= LIMITS.runOutputBytesMax) {
+      this.#outputBytes += bytes;
+      return { output: output ?? null };
+    }
+    // If it cannot be stored, the step that uses it fails.
+    const stored = this.#used.has(name) ? await this.#host.store(output).catch(() => undefined) : undefined;
+    return { outputDropped: true, ...(stored && { outputObject: stored }) };
   }
 
   /** What `steps.NAME` is in an expression. */
   #valuesOf(name: string): Scope {
-    const { state, note, attempts, items } = this.#get(name);
+    const { state, note, attempts, items, batches } = this.#get(name);
+    const loaded = this.#loaded;
     const outputOf = (key: string): unknown => {
+      if (loaded.has(key)) return loaded.get(key);
       const { output = null, outputDropped } = this.#get(key);
-      if (outputDropped === true) throw new Error(`the output of ${key} is too large to pass on; write it to a file, and use \`upload\` and \`download\``);
+      if (outputDropped === true || batches !== undefined)
+        throw new Error(`the output of ${key} is too large to pass on; write it to a file, and use \`upload\` and \`download\``);
       return output;
     };
     return {

@@ -1,5 +1,6 @@
 /** Conditions and `${{ … }}` templates. jsep parses them; only the forms below are evaluated, so a value can never run code. */
 import jsep, { type CoreExpression, type Expression } from 'jsep';
+import { isEqual, isTrue, order, parseJson, type Rules, show, toInteger, toList, toPlain, toText } from './values.ts';
 
 // Step names may contain hyphens, and there is no arithmetic.
 jsep.addIdentifierChar('-');
@@ -10,24 +11,35 @@ jsep.hooks.add('gobble-token', function negativeNumber(token) {
   token.node = { type: 'Literal', value: Number(raw), raw };
 });
 
-export type Scope = Readonly<Record<string, unknown>>;
+/** `rules` is 1 if absent. */
+export type Scope = Readonly<Record<string, unknown>> & { readonly rules?: Rules | undefined };
 
 const TEMPLATE = /\$\{\{(.*?)\}\}/gs;
 const LENGTH_MAX = 1_000;
 
-const FUNCTIONS = new Map<string, (first: unknown, second: unknown) => unknown>([
-  ['contains', (whole, part) => (Array.isArray(whole) ? whole.some((item) => compare(item, part) === 0) : toText(whole).includes(toText(part)))],
-  ['length', (list) => toList(list).length],
-  ['join', (list, separator = ' ') => toList(list).map(toText).join(toText(separator))],
+const FUNCTIONS = new Map<string, (values: readonly unknown[], rules: Rules) => unknown>([
+  ['contains', ([whole, part], rules) => contains(whole, part, rules)],
+  ['length', ([list], rules) => toList(list, rules).length],
+  ['join', ([list, separator = ' '], rules) => toList(list, rules).map(toText).join(toText(separator))],
+  ['concat', (values) => values.map(toText).join('')],
+  ['integer', ([value]) => toInteger(value)],
 ]);
 
-const COMPARISONS = new Map<string, (order: number) => boolean>([
-  ['==', (order) => order === 0],
-  ['!=', (order) => order !== 0],
-  ['<', (order) => order < 0],
-  ['<=', (order) => order <= 0],
-  ['>', (order) => order > 0],
-  ['>=', (order) => order >= 0],
+const COMPARISONS = new Map<string, (left: unknown, right: unknown, rules: Rules) => boolean>([
+  ['==', isEqual],
+  ['!=', (...sides) => !isEqual(...sides)],
+  ['<', (...sides) => order(...sides) < 0],
+  ['<=', (...sides) => order(...sides) <= 0],
+  ['>', (...sides) => order(...sides) > 0],
+  ['>=', (...sides) => order(...sides) >= 0],
+]);
+
+const FUNCTION_ADVICE = new Map([
+  ['always', 'remove it, and write `when: always`'],
+  ['failure', 'remove it, and write `when: failure`'],
+  ['success', 'remove it; a step runs only after success unless `when` says otherwise'],
+  ['fromJSON', 'remove it; .field and `for_each` read JSON by themselves'],
+  ['toJSON', 'remove it; lists and objects are written as JSON'],
 ]);
 
 export function hasTemplate(value: unknown): boolean {
@@ -41,11 +53,18 @@ export function splitTemplate(text: string): readonly string[] {
   return parts;
 }
 
-/** A condition may be written with or without the braces. */
+/** A condition may be written with or without the braces. Within quotes, they insert the value into that text. */
 export function conditionSource(text: string): string {
-  return splitTemplate(text)
-    .map((part, index) => (index % 2 === 0 ? part : `(${part})`))
-    .join('');
+  const parts = splitTemplate(text);
+  let index = -1;
+  const next = (): string => `(${parts[(index += 2)] ?? ''})`;
+  return parts
+    .filter((_, at) => at % 2 === 0)
+    .join('\0')
+    .replaceAll(/(['"])(?:\\.|(?!\1)[^\\])*\1|\0/gs, (found, quote?: string) => {
+      if (quote === undefined) return next();
+      return found.includes('\0') ? `concat(${found.replaceAll('\0', () => `${quote}, ${next()}, ${quote}`)})` : found;
+    });
 }
 
 /** The paths that an expression reads, such as ['steps', 'build', 'output']. Throws if it is malformed. */
@@ -58,6 +77,8 @@ export function referencesOf(source: string): readonly (readonly string[])[] {
     if (node.type === 'BinaryExpression' && (COMPARISONS.has(node.operator) || ['&&', '||'].includes(node.operator)))
       return [...visit(node.left), ...visit(node.right)];
     if (node.type === 'CallExpression' && FUNCTIONS.has(String(node.callee['name']))) return node.arguments.flatMap(visit);
+    const advice = node.type === 'CallExpression' ? FUNCTION_ADVICE.get(String(node.callee['name'])) : undefined;
+    if (advice !== undefined) throw new Error(`cannot read "${source.trim()}": there is no such function; ${advice}`);
     if (node.type !== 'MemberExpression')
       throw new Error(`cannot read "${source.trim()}"; use values, 'quoted text', == != < <= > >= && || !, contains(), length() and join()`);
     const [path = [], ...others] = visit(node.object);
@@ -67,25 +88,13 @@ export function referencesOf(source: string): readonly (readonly string[])[] {
   return visit(parse(source)).filter((path) => path.length > 0);
 }
 
-/** The value of an expression that `referencesOf` accepts. A missing field is null. */
+/** The value of an expression that `referencesOf` accepts. */
 export function evaluate(source: string, scope: Scope): unknown {
-  const visit = (expression: Expression): unknown => {
-    const node = expression as CoreExpression;
-    if (node.type === 'Literal') return node.value;
-    if (node.type === 'Identifier') return member(scope, node.name);
-    if (node.type === 'MemberExpression') return member(visit(node.object), toText(node.computed ? visit(node.property) : node.property['name']));
-    if (node.type === 'UnaryExpression') return !isTrue(visit(node.argument));
-    if (node.type === 'CallExpression') {
-      const [first, second] = node.arguments.map(visit);
-      return FUNCTIONS.get(String(node.callee['name']))?.(first, second);
-    }
-    if (node.type !== 'BinaryExpression') return null;
-    const left = visit(node.left);
-    if (node.operator === '&&') return isTrue(left) ? visit(node.right) : left;
-    if (node.operator === '||') return isTrue(left) ? left : visit(node.right);
-    return COMPARISONS.get(node.operator)?.(compare(left, visit(node.right)));
-  };
-  return visit(parse(source));
+  return valueOf(parse(source), scope, 'value');
+}
+
+export function holds(condition: string, scope: Scope): boolean {
+  return isTrue(valueOf(parse(conditionSource(condition)), scope, 'test'), scope.rules ?? 1);
 }
 
 /** Text that is one expression and nothing else keeps the type of its value. */
@@ -95,30 +104,47 @@ export function render(text: string, scope: Scope): unknown {
   return parts.map((part, index) => (index % 2 === 0 ? part : toText(evaluate(part, scope)))).join('');
 }
 
-export function renderDeep(value: unknown, scope: Scope): unknown {
-  if (typeof value === 'string') return render(value, scope);
-  if (Array.isArray(value)) return value.map((item) => renderDeep(item, scope));
+export function renderDeep(value: unknown, scope: Scope, convert: (value: unknown) => unknown = toPlain): unknown {
+  if (typeof value === 'string') return convert(render(value, scope));
+  if (Array.isArray(value)) return value.map((item) => renderDeep(item, scope, convert));
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, renderDeep(item, scope)]));
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, renderDeep(item, scope, convert)]));
 }
 
-/** Commands print text, so the words `false` and `0` are false too. */
-export function isTrue(value: unknown): boolean {
-  return !['', 'false', '0', '[]'].includes(toText(value));
+/** A missing field is null where it is tested or has a default, and an error where its `value` is used. */
+function valueOf(expression: Expression, scope: Scope, use: 'value' | 'optional' | 'test'): unknown {
+  const node = expression as CoreExpression;
+  const { rules = 1 } = scope;
+  const passes = (operand: Expression): boolean => isTrue(valueOf(operand, scope, 'test'), rules);
+  if (node.type === 'Literal') return node.value;
+  if (node.type === 'Identifier') return member(scope, node.name, rules, false);
+  if (node.type === 'MemberExpression') {
+    const key = toText(node.computed ? valueOf(node.property, scope, use) : node.property['name']);
+    // A manual run has no details of a trigger.
+    return member(valueOf(node.object, scope, use), key, rules, rules === 2 && use === 'value' && node.object['name'] !== 'trigger');
+  }
+  if (node.type === 'UnaryExpression') return !passes(node.argument);
+  if (node.type === 'CallExpression') {
+    const values = node.arguments.map((argument) => valueOf(argument, scope, use === 'value' ? use : 'optional'));
+    return FUNCTIONS.get(String(node.callee['name']))?.(values, rules);
+  }
+  if (node.type !== 'BinaryExpression') return null;
+  if (node.operator === '&&') return passes(node.left) ? valueOf(node.right, scope, use) : valueOf(node.left, scope, 'test');
+  if (node.operator === '||') {
+    const left = valueOf(node.left, scope, use === 'test' ? use : 'optional');
+    // As a default, it replaces only an empty value: 0 and "no" are answers.
+    const isChoice = node.left['operator'] === '&&' && !passes(node.left['left'] as Expression);
+    const isKept = rules === 1 || use === 'test' ? isTrue(left, rules) : !isChoice && left !== false && !['', '[]'].includes(toText(left));
+    return isKept ? left : valueOf(node.right, scope, use);
+  }
+  const sideUse = /^[<>]/.test(node.operator) ? 'value' : 'optional';
+  return COMPARISONS.get(node.operator)?.(valueOf(node.left, scope, sideUse), valueOf(node.right, scope, sideUse), rules);
 }
 
-export function toText(value: unknown): string {
-  if (value === null || value === undefined) return '';
-  return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-/** Text is a JSON array, or else has one item on each line. */
-export function toList(value: unknown): readonly unknown[] {
-  const data = typeof value === 'string' ? parseJson(value) : value;
-  if (Array.isArray(data)) return data;
-  return toText(value)
-    .split(/\r?\n/)
-    .filter((line) => line.trim() !== '');
+function contains(whole: unknown, part: unknown, rules: Rules): boolean {
+  const list = rules === 2 && typeof whole === 'string' ? parseJson(whole, rules) : whole;
+  const isPlainList = Array.isArray(list) && (list === whole || list.every((item) => typeof toPlain(item) !== 'object'));
+  return isPlainList ? list.some((item) => isEqual(item, part, rules)) : toText(whole).includes(toText(part));
 }
 
 function parse(source: string): Expression {
@@ -131,25 +157,10 @@ function parse(source: string): Expression {
 }
 
 /** Text is read as JSON when one of its fields is asked for. */
-function member(parent: unknown, key: string): unknown {
-  const data = typeof parent === 'string' ? parseJson(parent) : parent;
-  if (data === undefined && typeof parent === 'string') throw new Error(`cannot read .${key} of text that is not JSON: ${JSON.stringify(parent.slice(0, 60))}`);
-  return typeof data === 'object' && data !== null && Object.hasOwn(data, key) ? ((data as Scope)[key] ?? null) : null;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
-/** As numbers if both look like numbers, else as text. A number and other text have no order. */
-function compare(left: unknown, right: unknown): number {
-  const [a, b] = [toText(left), toText(right)];
-  const numbers = [a, b].filter((text) => /^\s*-?\d+(\.\d+)?\s*$/.test(text)).length;
-  if (numbers === 2) return Number(a) - Number(b);
-  if (a === b) return 0;
-  return numbers === 1 ? Number.NaN : a < b ? -1 : 1;
+function member(parent: unknown, key: string, rules: Rules, isRequired: boolean): unknown {
+  const data = typeof parent === 'string' ? parseJson(parent, rules) : parent;
+  if (data === undefined && typeof parent === 'string') throw new Error(`cannot read .${key} of text that is not JSON: ${show(parent)}`);
+  if (typeof data === 'object' && data !== null && Object.hasOwn(data, key)) return (data as Scope)[key] ?? null;
+  if (isRequired && data !== null && data !== undefined) throw new Error(`there is no field '${key}' in ${show(data)}; if it may be missing, add || ''`);
+  return null;
 }

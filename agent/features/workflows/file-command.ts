@@ -7,6 +7,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
 import { checkInputs } from './check.ts';
 import type { RunView } from './contract.ts';
 import type { Workflow } from './definition.ts';
@@ -14,7 +15,11 @@ import { errors } from './errors.ts';
 import { followRun, printRun } from './follow-run.ts';
 import { graphOf } from './graph.ts';
 import { zonedTime } from './schedule-command.ts';
+import { isTimed, nextTimes } from './timing.ts';
+import { describeTrigger } from './views.ts';
 import { readWorkflowFile, workflowJsonSchema } from './workflow-file.ts';
+
+const TIMES_SHOWN = 5;
 
 export async function checkFile(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const path = invocation.argument(0) ?? '';
@@ -29,8 +34,15 @@ export async function checkFile(invocation: Invocation, { output, signal }: Verb
     });
   refuse(problems ?? []);
   const steps = graphOf(workflow).map(({ name, after }) => ({ name, after }));
-  output.document('workflow-check', { definition: workflow, steps, meshChecked: problems !== null });
+  const triggers = (workflow.triggers ?? []).filter(isTimed).map((trigger) => ({
+    trigger: describeTrigger(trigger, systemTimeZone()),
+    timezone: trigger.timezone ?? systemTimeZone(),
+    next: nextTimes(trigger, Date.now(), systemTimeZone(), TIMES_SHOWN),
+  }));
+  output.document('workflow-check', { definition: workflow, steps, meshChecked: problems !== null, triggers, warnings });
   output.line(`${path} is valid`, ...steps.map(({ name, after }) => `  ${name}${after.length === 0 ? '' : ` ← ${after.join(', ')}`}`));
+  for (const { trigger, timezone, next } of triggers)
+    output.line(`${trigger}: ${next.length === 0 ? 'that time has passed' : 'next runs'}`, ...next.map((at) => `  ${timeIn(timezone, at)}`));
   output.note(...checkInputs(workflow, inputsOf(invocation)).map(({ path: [, name] }) => `a run needs --input ${String(name)}=VALUE`));
   if (problems === null) output.note('no agent answers, so nodes, needs and methods were not checked');
   return undefined;
@@ -95,6 +107,12 @@ async function started(run: RunView, what: string, client: AgentClient, invocati
     output.note(`follow it with \`robonet workflow show ${run.id} --watch\``);
   }
   return EXIT.ok;
+}
+
+/** "Fri 2026-12-25 03:00 Europe/Berlin". */
+function timeIn(timeZone: string, at: number): string {
+  const date = new Date(at);
+  return `${date.toLocaleDateString('en', { timeZone, weekday: 'short' })} ${date.toLocaleString('sv', { timeZone }).slice(0, 16)} ${timeZone}`;
 }
 
 function inputsOf(invocation: Invocation): Record<string, string> {

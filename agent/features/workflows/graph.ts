@@ -39,6 +39,12 @@ export function dependenciesOf(step: Step): readonly string[] {
   return [...new Set([...(step.after ?? []), ...used.flatMap(([root, name]) => (root === 'steps' && name !== undefined ? [name] : []))])];
 }
 
+/** The steps whose output it reads. */
+export function outputsUsedBy(step: Step): readonly string[] {
+  const used = templatesOf(step).flatMap(([path, text]) => referencesIn(path, text));
+  return [...new Set(used.flatMap(([root, name = '', field]) => (root === 'steps' && field === 'output' ? [name] : [])))];
+}
+
 export class CycleError extends Error {
   readonly steps: readonly string[];
 

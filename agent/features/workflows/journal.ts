@@ -37,7 +37,7 @@ export async function commitInTerm({ repository, signal, fence, onStalled }: Ter
 export class Journal {
   readonly #term: Term;
   readonly #run: string;
-  readonly #unsaved = new Map<string, StepRecord>();
+  readonly #unsaved = new Map<string, StepRecord | null>();
   #last: Promise<void> = Promise.resolve();
   #isScheduled = false;
   #timer: NodeJS.Timeout | undefined;
@@ -59,6 +59,10 @@ export class Journal {
     this.#timer ??= setTimeout(() => void this.#schedule().catch(() => undefined), LATER_MS).unref();
   }
 
+  forget(key: string): void {
+    this.#unsaved.set(key, null);
+  }
+
   #schedule(): Promise<void> {
     if (!this.#isScheduled) this.#last = this.#last.then(() => this.#flush());
     this.#isScheduled = true;
@@ -77,7 +81,8 @@ export class Journal {
         batches.push([]);
         bytes = 0;
       }
-      batches.at(-1)?.push(this.#term.repository.steps.put(`${this.#run}/${key}`, record));
+      const { steps } = this.#term.repository;
+      batches.at(-1)?.push(record === null ? steps.delete(`${this.#run}/${key}`) : steps.put(`${this.#run}/${key}`, record));
       bytes += Buffer.byteLength(JSON.stringify(record)) + 2 * key.length + 64;
     }
     this.#unsaved.clear();

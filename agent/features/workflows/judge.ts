@@ -4,6 +4,7 @@ import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
 import { findingsOf, type Found, type Gathered } from '#agent/features/plans/findings.ts';
 import { type Graph, type Step, stepOf } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
+import { BUILT_IN, type Verbs } from '#agent/features/plans/verbs.ts';
 import type { RunEnd } from './schedule.ts';
 
 /** The output of a `query` step. */
@@ -17,8 +18,8 @@ export interface QueryOutput {
   readonly concerns: readonly string[];
 }
 
-export function judge(steps: Graph, gathered: Gathered): RunEnd {
-  const { answered, found, anomalies, failed, silent } = concludeFrom(steps, gathered);
+export function judge(steps: Graph, gathered: Gathered, verbs = BUILT_IN): RunEnd {
+  const { answered, found, anomalies, failed, silent } = concludeFrom(steps, gathered, verbs);
   const tell = stepOf(steps, 'tell');
   const absent = [...failed, ...silent];
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
@@ -32,10 +33,10 @@ export function judge(steps: Graph, gathered: Gathered): RunEnd {
     return ended(tell?.if === 'odd' ? 'told' : 'well', `${anomalies.map(({ name, text }) => `${name}: ${text}`).join('; ')}${more}`, anomalies);
   if (tell?.if === 'any') {
     const held = findingsOf(withConditions(steps, tell), gathered);
-    if (held.length > 0) return ended('told', `${foundWords(held)}${more}`, held);
+    if (held.length > 0) return ended('told', `${foundWords(held, verbs)}${more}`, held);
   }
   if (found !== null)
-    return ended('well', `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found)}`}${more}`, found);
+    return ended('well', `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found, verbs)}`}${more}`, found);
   return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', no anomalies'}${more}`, absent);
 }
 
@@ -46,8 +47,10 @@ function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly k
   return [...steps.filter(({ kind }) => kind !== 'filter'), filter];
 }
 
-function foundWords(found: readonly Found[]): string {
-  return found.map(({ name, reasons }) => `${name}${reasons.length === 0 ? '' : ` (${reasons.map((reason) => reasonWords(reason)).join('; ')})`}`).join(', ');
+function foundWords(found: readonly Found[], verbs: Verbs): string {
+  return found
+    .map(({ name, reasons }) => `${name}${reasons.length === 0 ? '' : ` (${reasons.map((reason) => reasonWords(reason, verbs)).join('; ')})`}`)
+    .join(', ');
 }
 
 /** "shed (offline), attic (no answer within 5 s)". */

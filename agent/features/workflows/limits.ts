@@ -10,15 +10,23 @@ export const WORKFLOW_LIMITS = {
   definitionBytesMax: 48 * KIB,
   /** Steps in a workflow. */
   stepsMax: 200,
-  /** Items of one `for_each`. */
+  /** Items of one `for_each` that have records at once. A longer list runs in batches of this size. */
   itemsMax: 500,
-  /** Items of all `for_each` steps in a run. */
+  /** Items of one `for_each`. */
+  batchedItemsMax: 20_000,
+  /** Failed items of a long list whose records and logs are kept. */
+  failedItemsKeptMax: 100,
+  /** Items of all `for_each` steps in a run, each long list counted as one batch. */
   runItemsMax: 2_000,
   /** Items that run at once unless `concurrency` is set. */
   concurrencyDefault: 8,
-  /** Output of one step that later steps can use. Larger data goes through stored files. */
+  /** Output of one step that its record holds. A larger one goes to the object store if another step uses it. */
   outputBytesMax: 16 * KIB,
-  /** Output of all steps in a run that later steps can use. */
+  /** Output of one step, with all its items, that later steps can use. Larger data needs `upload` and `download`. */
+  storedOutputBytesMax: 8_192 * KIB,
+  /** A value in the object store that no run names is removed after this time. */
+  storedValueMsMin: 2 * DAY,
+  /** Output that the records of one run hold. */
   runOutputBytesMax: 512 * KIB,
   /** Bytes kept of an error message. */
   errorBytesMax: 500,

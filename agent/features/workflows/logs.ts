@@ -8,8 +8,8 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from './check.ts';
 import type { LogView, RunView } from './contract.ts';
 import { errors } from './errors.ts';
-import { toText } from './expressions.ts';
 import { COMPENSATION, type StepRecord } from './records.ts';
+import { toText } from './values.ts';
 
 type Piece = Pick<LogView, 'stream' | 'text'>;
 
@@ -25,12 +25,13 @@ export async function* readLogs(api: ApiCaller, { steps }: RunView, wanted: stri
     ...chosen.flatMap(({ name, compensation }) => (compensation === null ? [] : [[name + COMPENSATION, compensation] as const])),
   ];
   for (const [step, { attempts, output }] of records)
-    for (const [index, { node, task, endedAt, error }] of attempts.entries()) {
+    for (const [index, { node, task, endedAt, error, isStdoutStored }] of attempts.entries()) {
       const source = { step, attempt: index + 1, node };
       let isRead = false;
       try {
         if (task !== undefined)
-          for await (const piece of readTask(api, task, endedAt === null ? RUNNING_WAIT_MS : ENDED_WAIT_MS, signal)) yield { ...source, ...piece };
+          for await (const piece of readTask(api, task, endedAt === null ? RUNNING_WAIT_MS : ENDED_WAIT_MS, signal))
+            if (piece.stream === 'stderr' || isStdoutStored !== true) yield { ...source, ...piece };
         isRead = task !== undefined;
       } catch (failure) {
         if (!isFault(failure)) throw failure;

@@ -2,7 +2,7 @@
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { suggest } from './check.ts';
-import type { Activity } from './definition.ts';
+import { type Activity, isGranted } from './definition.ts';
 
 type Section = 'api' | 'operations';
 type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];
@@ -28,6 +28,7 @@ export async function callable(features: readonly Feature[], method: string): Pr
   return spec;
 }
 
-export async function needsAdmin(features: readonly Feature[], { action, operation, call }: Activity): Promise<boolean> {
-  return (action ?? operation) !== undefined || (call !== undefined && (await callable(features, call)).role === 'admin');
+export async function needsAdmin(features: readonly Feature[], activity: Activity): Promise<boolean> {
+  const { action, operation, call } = activity;
+  return isGranted(activity) || (action ?? operation) !== undefined || (call !== undefined && (await callable(features, call)).role === 'admin');
 }

@@ -3,6 +3,10 @@ import * as z from 'zod';
 import { scheduledGraph } from '#agent/features/plans/graph-schema.ts';
 import { authorSchema } from '#agent/platform/author.ts';
 
+export const storedValue = z.object({ name: z.string(), version: z.string(), bytes: z.int() });
+export const skippedTimes = z.object({ count: z.int(), at: z.number().describe('the latest one'), why: z.string() });
+const rules = z.literal(2).optional().describe('of its expressions; absent if an earlier release saved the workflow');
+
 const attempt = z.object({
   node: z.string().nullable().describe('null until a node is chosen, and for steps that need none'),
   nodeId: z.string().nullable(),
@@ -12,6 +16,7 @@ const attempt = z.object({
   task: z.string().optional().describe('for `robonet task`'),
   request: z.string().optional().describe('the high-risk request, for `robonet audit`'),
   fallback: z.literal(true).optional(),
+  isStdoutStored: z.literal(true).optional().describe('its standard output went to a stored file, so the log leaves it out'),
   lost: z.literal(true).optional().describe('its node became unreachable, so it does not count as a retry'),
 });
 
@@ -21,9 +26,14 @@ export const stepRecord = z.object({
   attempts: z.array(attempt),
   output: z.unknown().optional(),
   outputDropped: z.literal(true).optional().describe('the output was too large to keep'),
+  outputObject: storedValue.optional().describe('where the object store holds that output, as JSON'),
   stored: z.record(z.string(), z.string()).optional().describe('the versions of the files that it uploaded, by name'),
   question: z.string().optional().describe('set while it waits for approval'),
   items: z.int().optional().describe('the number of `for_each` items'),
+  batches: z
+    .object({ items: z.int(), failed: z.int(), firstError: z.string().nullable(), done: z.array(storedValue) })
+    .optional()
+    .describe('instead of `items` for a long list: the results of its finished batches are in the object store'),
   blocked: z.literal(true).optional().describe('skipped because an earlier step failed'),
   reused: z.literal(true).optional().describe('the result comes from the run that was retried'),
   digest: z.string().optional().describe('of the step with its values filled in'),
@@ -39,6 +49,7 @@ export const runRecord = z.object({
   trigger: z.looseObject({ kind: z.string() }).describe('`manual` or the kind of trigger, with its details'),
   origin: z.string().describe('the id of the node that it was submitted to'),
   author: authorSchema.optional().describe('who started it, or saved its trigger; its steps act with their rights'),
+  rules,
   retry: z.object({ of: z.string(), from: z.string().nullable() }).nullable(),
   startedAt: z.number(),
   endedAt: z.number().nullable(),
@@ -63,6 +74,7 @@ export const savedRecord = z.object({
   zone: z.string(),
   savedAt: z.number(),
   schedule: scheduleRecord.optional(),
+  rules,
   author: authorSchema.optional(),
 });
 
@@ -76,8 +88,10 @@ export const statusRecord = z.object({
   told: z.object({ since: z.number(), text: z.string() }).nullable(),
   /** Every node adds it to its event log once. */
   event: z.object({ id: z.string(), code: z.string(), text: z.string() }).nullable(),
+  skipped: skippedTimes.optional(),
 });
 
+export type StoredValue = z.output<typeof storedValue>;
 export type Attempt = z.output<typeof attempt>;
 export type StepRecord = z.output<typeof stepRecord>;
 export type RunRecord = z.output<typeof runRecord>;

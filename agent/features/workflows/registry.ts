@@ -100,7 +100,7 @@ export class Registry {
 
   async apply(workflow: Workflow, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
     await this.accept(workflow, caller);
-    return this.#save(workflow, { zone: systemTimeZone() }, caller, dryRun);
+    return this.#save(workflow, { zone: systemTimeZone(), rules: 2 }, caller, dryRun);
   }
 
   async adopt(name: string, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
@@ -119,7 +119,7 @@ export class Registry {
     return this.#save(previous.workflow, previous.record, caller, dryRun);
   }
 
-  async #save(workflow: Workflow, kept: Pick<SavedRecord, 'zone' | 'schedule'>, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
+  async #save(workflow: Workflow, kept: Pick<SavedRecord, 'zone' | 'schedule' | 'rules'>, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
     const repository = this.#repository;
     const { authority, clock, members } = this.#platform;
     const [now, version, isPrivileged] = [Math.round(clock.now().wall), versionOf(workflow), await this.#isPrivileged(workflow)];
@@ -173,6 +173,7 @@ export class Registry {
   }
 
   #view(workflow: Workflow, saved: SavedRecord): WorkflowView {
-    return describeWorkflow(workflow, saved, this.#platform.clock.now().wall);
+    const { skipped } = this.#repository.status.get(workflow.name) ?? {};
+    return { ...describeWorkflow(workflow, saved, this.#platform.clock.now().wall), ...(skipped && { skipped }) };
   }
 }

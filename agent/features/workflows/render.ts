@@ -1,13 +1,20 @@
 /** Fills the templates of an activity with the values of a run. */
-import { type Activity, hasSelection, listOf } from './definition.ts';
-import { evaluate, hasTemplate, render, renderDeep, type Scope, splitTemplate, toList, toText } from './expressions.ts';
+import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
+import { type Activity, hasSelection, isGranted, listOf } from './definition.ts';
+import { hasTemplate, render, renderDeep, type Scope } from './expressions.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { bindScript } from './shell-script.ts';
+import { toList, toText } from './values.ts';
+
+/** `attachments` are files for its working directory, by name. */
+export type Rendered = Activity & { readonly attachments?: Readonly<Record<string, string>> | undefined };
 
 /** The keys that may hold templates. */
 export const TEMPLATED = ['run', 'image', 'skill', 'pool', 'notify', 'approval', 'args', 'with', 'on', 'needs', 'env', 'stdin', 'download', 'upload'] as const;
 
 /** Throws if a value is unusable. In the result, `run` is a program with its arguments and `on` is a list. */
-export function renderActivity(activity: Activity, scope: Scope): Activity {
+export function renderActivity(written: Activity, scope: Scope): Rendered {
+  const activity = withoutScript(written);
   const text = (template: string): string => toText(render(template, scope));
   const result = { ...activity };
   for (const key of ['image', 'skill', 'pool', 'notify', 'approval', 'stdin'] as const) if (activity[key] !== undefined) result[key] = text(activity[key]);
@@ -17,57 +24,42 @@ export function renderActivity(activity: Activity, scope: Scope): Activity {
   if (activity.args !== undefined) result.args = activity.args.map(text);
   if (activity.with !== undefined) result.with = renderDeep(activity.with, scope);
   if (activity.needs !== undefined) result.needs = listOf(activity.needs).map(text).filter(Boolean);
-  if (activity.on !== undefined) result.on = listOf(activity.on).flatMap((name) => toList(render(name, scope)).map(toText));
+  if (activity.on !== undefined) result.on = listOf(activity.on).flatMap((name) => toList(render(name, scope), scope.rules ?? 1).map(toText));
   // An empty list would select every node.
   if (hasTemplate(activity.on) && result.on?.length === 0) throw new Error('`on` names no node');
   if (activity.action !== undefined && hasSelection(activity) && !hasSelection(result)) throw new Error('`needs` is empty, which would select every node');
-  if (Array.isArray(activity.run)) result.run = activity.run.map(text);
-  else if (activity.run !== undefined) {
-    const { script, variables } = bindScript(activity.run, scope);
-    result.run = ['/bin/sh', '-ec', script];
-    result.env = { ...result.env, ...variables };
-  }
-  if (Buffer.byteLength(JSON.stringify(result)) > LIMITS.definitionBytesMax)
-    throw new Error(`the step is larger than ${String(LIMITS.definitionBytesMax)} bytes with its values; pass large data as a stored file`);
-  return result;
+  if (activity.run !== undefined) result.run = listOf(activity.run).map(text);
+  const rendered = activity.run === undefined || isGranted(activity) ? result : withAttachments(result, typeof written.run === 'string');
+  if (sizeOf(rendered) > LIMITS.definitionBytesMax)
+    throw new Error(`the step is larger than ${String(LIMITS.definitionBytesMax)} bytes with its values; pass large data to a \`run\` step in \`stdin\``);
+  return rendered;
 }
 
-/** Values reach a script as environment variables, so the shell never parses them. */
-function bindScript(template: string, scope: Scope): { readonly script: string; readonly variables: Record<string, string> } {
-  const variables: Record<string, string> = {};
-  let script = '';
-  for (const [index, part] of splitTemplate(template).entries()) {
-    if (index % 2 === 0) script += part;
-    else {
-      const name = `ROBONET_VALUE_${String((index + 1) / 2)}`;
-      variables[name] = toText(evaluate(part, scope));
-      const quote = openQuote(script);
-      script += quote === '"' ? `\${${name}}` : `${quote}"\${${name}}"${quote}`;
-    }
-  }
-  return { script, variables };
+/** The same activity with its script as a command, and the script's expressions in `env`. */
+export function withoutScript(activity: Activity): Activity {
+  if (typeof activity.run !== 'string') return activity;
+  const { command, variables } = bindScript(activity.run);
+  const templates = Object.entries(variables).map(([name, source]): [string, string] => [name, `\${{${source}}}`]);
+  return { ...activity, run: [...command], env: { ...activity.env, ...Object.fromEntries(templates) } };
 }
 
-/** The quotation mark that is open at the end of a script. A here-document expands variables as double quotes do. */
-function openQuote(script: string): string {
-  const open: string[] = [];
-  for (let at = 0; at < script.length; at += 1) {
-    const [character = '', inside] = [script[at], open.at(-1)];
-    if (inside === "'") {
-      if (character === "'") open.pop();
-    } else if (character === '\\') at += 1;
-    else if (character === '(' && (script[at - 1] === '$' || inside !== '"')) open.push('(');
-    else if (character === (inside === '(' ? ')' : inside)) open.pop();
-    else if (inside === '"') continue;
-    else if (character === '"' || character === "'") open.push(character);
-    else if (character === '#' && /^\s?$/.test(script[at - 1] ?? '')) at = `${script}\n`.indexOf('\n', at);
-    else if (character === '<') {
-      const [header, delimiter] = /^<<-?\s*['"]?(\w+)[^\n]*(?=\n)/.exec(script.slice(at)) ?? [];
-      if (header === undefined) continue;
-      const end = new RegExp(`\\n\\t*${delimiter ?? ''}\\n`).exec(script.slice(at));
-      if (end === null) return '"';
-      at += end.index + end[0].length - 1;
-    }
+/** Moves values that are too large for a message into files, which the command reads and deletes before it starts. */
+function withAttachments(activity: Activity, isScript: boolean): Rendered {
+  const { stdin, ...rest } = activity;
+  const attachments: Record<string, string> = {};
+  const [run, env] = [[...listOf(activity.run)], { ...activity.env }];
+  for (const [name, value] of Object.entries(env)) {
+    if (!isScript || !name.startsWith('ROBONET_VALUE_') || value.length <= TASK_LIMITS.variableCharactersMax) continue;
+    attachments[`.${name}`] = value;
+    run.push(`unset ${name}; ${name}=$(cat .${name}; echo .); ${name}=\${${name}%.}; rm .${name}; ${run.pop() ?? ''}`);
+    env[name] = '';
   }
-  return open.at(-1)?.replace('(', '') ?? '';
+  const result = Object.keys(attachments).length === 0 ? activity : { ...activity, run, env, attachments };
+  if (stdin === undefined || sizeOf({ ...rest, run, env, stdin }) <= LIMITS.definitionBytesMax) return result;
+  const reader = ['/bin/sh', '-ec', 'exec < .ROBONET_STDIN; rm .ROBONET_STDIN; exec "$@"', 'sh'];
+  return { ...rest, run: [...reader, ...run], env, attachments: { ...attachments, '.ROBONET_STDIN': stdin } };
+}
+
+function sizeOf(activity: Rendered): number {
+  return Buffer.byteLength(JSON.stringify({ ...activity, attachments: undefined }));
 }

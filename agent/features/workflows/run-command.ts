@@ -34,6 +34,9 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
         description ?? '',
       ]),
     ),
+    ...workflows.flatMap(({ name, skipped }) =>
+      skipped === undefined ? [] : printable(`${name}: ${String(skipped.count)} skipped, last at ${zonedTime(skipped.at)}, because ${skipped.why}`),
+    ),
     ...(workflows.length > 0 && runs.length > 0 ? [''] : []),
     ...table(
       ['RUN', 'WORKFLOW', 'STATE', 'TRIGGER', 'STARTED', 'TIME'],

@@ -12,10 +12,11 @@ import type { Dispatcher } from './dispatcher.ts';
 import type { Host, Result, Work } from './executor.ts';
 import { Journal, type Term } from './journal.ts';
 import { meaningLost } from './meant.ts';
-import type { RunRecord, ScheduleRecord, StepRecord } from './records.ts';
+import type { RunRecord, ScheduleRecord, StepRecord, StoredValue } from './records.ts';
 import { subjectOf } from './repository.ts';
 import { runQuery } from './run-query.ts';
 import { isScheduleName } from './schedule.ts';
+import { loadJson, storeText } from './stored-values.ts';
 import { setWallTimer, Wakeup } from './timers.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
@@ -56,6 +57,18 @@ export class RunHost implements Host {
 
   saveLater(key: string, record: StepRecord): void {
     this.#journal.saveLater(key, record);
+  }
+
+  forget(key: string): void {
+    this.#journal.forget(key);
+  }
+
+  store(value: unknown): Promise<StoredValue> {
+    return storeText(this.#context.platform.api, JSON.stringify(value));
+  }
+
+  load(stored: StoredValue): Promise<unknown> {
+    return loadJson(this.#context.platform.api, stored);
   }
 
   async perform(work: Work): Promise<Result> {

@@ -1,14 +1,23 @@
 /** Runs a `query` step. */
 import { concludeFrom } from '#agent/features/plans/conclusion.ts';
 import type { Gathered } from '#agent/features/plans/findings.ts';
+import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';
-import { questionOf } from '#agent/features/queries/registry.ts';
+import { graphFault } from '#agent/features/plans/type-check.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/features/plans/verbs.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Outcome } from './contract.ts';
 import type { Activity } from './definition.ts';
 import { planOfQuery } from './from-plan.ts';
 import { judge, type QueryOutput } from './judge.ts';
 import { selectedBy, selectorOf } from './selection.ts';
+
+/** With the queries of plugins, if the plan uses any. */
+export async function installedVerbs(api: ApiCaller, plan: Graph): Promise<Verbs> {
+  if ((stepOf(plan, 'scatter')?.questions ?? []).every((name) => named(BUILT_IN.questions, name) !== undefined)) return BUILT_IN;
+  return { ...BUILT_IN, questions: [...BUILT_IN.questions, ...(await api.call('queries.installed', {}))] };
+}
 
 /** Fails if too few nodes answer to draw a conclusion. */
 export async function runQuery({ api, node }: Platform, activity: Activity, signal: AbortSignal): Promise<Outcome & { readonly gathered: Gathered }> {
@@ -17,15 +26,18 @@ export async function runQuery({ api, node }: Platform, activity: Activity, sign
     const nodes = selectedBy(node.status(), activity).map(({ name }) => name);
     return { output: { nodes, unreachable: [], summary: nodes.join(', '), alert: false, concerns: [] } satisfies QueryOutput, gathered: new Map() };
   }
+  const plan = planOfQuery(activity);
+  const verbs = await installedVerbs(api, plan);
+  const fault = graphFault(plan, verbs);
+  if (fault !== undefined) return { error: `${fault}; see \`robonet plugin list\``, gathered: new Map() };
   const selector = selectorOf(node.status(), activity);
   const answers = ask.map(async (question) => {
-    const deadlineMs = (questionOf(question)?.tookMsMax ?? 0) + SCHEDULE_LIMITS.slackMs;
+    const deadlineMs = (named(verbs.questions, question)?.tookMsMax ?? 0) + SCHEDULE_LIMITS.slackMs;
     return [question, await api.call('ask', { question, ...selector, deadlineMs }, { signal })] as const;
   });
   const gathered = new Map(await Promise.all(answers));
-  const plan = planOfQuery(activity);
-  const { found, answered, failed, silent } = concludeFrom(plan, gathered);
-  const { state, text, nodes } = judge(plan, gathered);
+  const { found, answered, failed, silent } = concludeFrom(plan, gathered, verbs);
+  const { state, text, nodes } = judge(plan, gathered, verbs);
   const output: QueryOutput = {
     nodes: (found ?? answered[0]?.answers ?? []).map(({ name }) => name),
     unreachable: [...failed, ...silent].map(({ name, why }) => ({ name, why })),

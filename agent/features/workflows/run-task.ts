@@ -1,36 +1,45 @@
 /** Runs a `run` or `skill` step as a task on this node, with its stored files. */
-import { createReadStream, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { ObjectInfo } from '#agent/features/objects/contract.ts';
+import { randomBytes } from 'node:crypto';
+import { identifyRun } from '#agent/features/tasks/grants.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { ResultFiles } from '#agent/features/tasks/result-files.ts';
-import type { TaskView } from '#agent/features/tasks/task.ts';
+import type { TaskOrder, TaskView } from '#agent/features/tasks/task.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { parseBytes } from '#core/terminal/size.ts';
+import { formatBytes, parseBytes } from '#core/terminal/size.ts';
 import type { AttemptRequest, Outcome } from './contract.ts';
-import { listOf } from './definition.ts';
+import { isGranted, listOf, STREAMS } from './definition.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { followRequest } from './run-request.ts';
+import { findObject, outcomeOf } from './stored-values.ts';
+import { Uploads } from './uploads.ts';
 
 const STDERR_BYTES = 300;
-const [UNKNOWN_FILE_MS, KNOWN_FILE_MS, POLL_MS] = [2_000, 30_000, 100];
 /** The coordinator's timeout comes first; the task's own is for a node that is cut off. */
 const TIMEOUT_SLACK_MS = 1_000;
 
 /** `input` resolves with the reason why the task did not get all of its input, or null. */
 export async function startTask(
-  { api, members, clock }: Platform,
+  platform: Platform,
   request: AttemptRequest,
+  stop: AbortSignal,
 ): Promise<{ readonly id: string; readonly input: Promise<string | null> }> {
-  const { run, skill, image, args = [], env = {}, stdin, memory, download = {}, upload } = request.activity;
+  const { api, members, clock } = platform;
+  const { run, skill, image, args = [], env = {}, stdin, memory, download = {}, upload = {}, on } = request.activity;
   const versions = new Map(Object.entries(request.versions ?? {}));
   const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findObject(api, name, versions.get(name)) })));
+  const files = stored.filter(({ file }) => file !== STREAMS.download);
+  const outputs = Object.keys(upload).filter((file) => file !== STREAMS.upload);
+  const large = files.find(({ object }) => object.size > TASK_LIMITS.filesBytesMax);
+  if (large !== undefined)
+    throw new Error(
+      `${large.object.name} is larger than ${formatBytes(TASK_LIMITS.filesBytesMax)}; stream it with \`download: { ${STREAMS.download}: NAME }\``,
+    );
   if (Object.values(env).some((value) => value.length > TASK_LIMITS.variableCharactersMax))
     throw new Error(`a value in a script or in \`env\` has at most ${String(TASK_LIMITS.variableCharactersMax)} characters; pass it in \`stdin\``);
   const memoryBytes = parseBytes(memory ?? '');
-  const { task } = await api.call('run', {
+  const order = {
     command: skill === undefined ? listOf(run) : [skill, ...args],
     isSkill: skill !== undefined,
     ...(image !== undefined && { image }),
@@ -39,11 +48,17 @@ export async function startTask(
     timeoutMs: Math.min(Math.ceil(clock.realDelay(request.timeoutMs)) + TIMEOUT_SLACK_MS, TASK_LIMITS.timeoutMsMax),
     memoryBytes: memoryBytes.kind === 'value' ? memoryBytes.value : null,
     input: stdin !== undefined || stored.length > 0,
-    ...(stored.length > 0 && { files: stored.map(({ file, object }) => ({ name: file, bytes: object.size, isExecutable: false })) }),
-    ...(upload !== undefined && { outputs: Object.keys(upload) }),
+    ...(files.length > 0 && { files: files.map(({ file, object }) => ({ name: file, bytes: object.size, isExecutable: false })) }),
+    ...(outputs.length > 0 && { outputs }),
+  };
+  if (isGranted(request.activity) && listOf(on).length !== 1) throw new Error('a step with a grant or secrets needs one node in `on`');
+  const node = isGranted(request.activity) ? members.find(listOf(on).join()).aid : members.self().aid;
+  const { task } = await api.call('run', {
+    ...order,
+    ...(isGranted(request.activity) && { grantToken: await obtainGrant(platform, request, order, node, stop) }),
     needs: '',
     prefers: '',
-    on: members.self().aid,
+    on: node,
     owner: `workflow ${request.run}`,
     priority: 'normal',
     repeatable: false,
@@ -53,7 +68,8 @@ export async function startTask(
   let problem: string | null = null;
   async function* body(): AsyncGenerator<Uint8Array> {
     try {
-      for (const { object } of stored) yield* api.stream('objects.get', { name: object.name, version: object.version });
+      for (const { object } of [...files, ...stored.filter((one) => !files.includes(one))])
+        yield* api.stream('objects.get', { name: object.name, version: object.version });
     } catch (error) {
       // The input ends short, so the command does not start.
       problem = `a stored file cannot be read: ${messageOf(error)}`;
@@ -67,25 +83,36 @@ export async function startTask(
   return { id, input: sent.then(() => problem) };
 }
 
-/** A file that was just stored on another node takes a moment to be known here. */
-async function findObject(api: Platform['api'], name: string, version: string | undefined): Promise<ObjectInfo> {
-  const deadline = performance.now() + (version === undefined ? UNKNOWN_FILE_MS : KNOWN_FILE_MS);
-  for (;;) {
-    const object = await api.call('objects.stat', { name, version });
-    if (object !== null) return object;
-    if (performance.now() > deadline) throw new Error(`there is no stored file ${name}${version === undefined ? '' : ` in version ${version}`}`);
-    await sleep(POLL_MS);
-  }
+/** Asks the voters for one run of this command, as `robonet run` does. Returns the token that goes with it. */
+async function obtainGrant(
+  platform: Platform,
+  { activity: { grant = {}, secrets = {} }, reason }: AttemptRequest,
+  order: Omit<TaskOrder, 'id' | 'attempt'>,
+  node: string,
+  stop: AbortSignal,
+): Promise<string> {
+  const grantToken = randomBytes(16).toString('hex');
+  const input = { grant, secrets, ...identifyRun({ ...order, grantToken }) };
+  const request = await platform.approvals.request({ name: 'tasks.grant-run', input, nodes: [node], reason });
+  const { error } = await followRequest(platform, { request, skipped: [] }, stop);
+  if (error !== undefined) throw new Error(`its grant was not given: ${error}`);
+  stop.throwIfAborted();
+  return grantToken;
 }
 
-/** Waits for the task, then stores its files. Aborting `stop` cancels it. */
-export async function finishTask({ api, directory, members }: Platform, id: string, { activity }: AttemptRequest, stop: AbortSignal): Promise<Outcome> {
-  const folder = join(directory, 'uploads', id);
-  const uploads = Object.entries(activity.upload ?? {});
-  const files = new ResultFiles(id, Object.keys(activity.upload ?? {}), folder);
-  let [stdout, stderr] = [Buffer.alloc(0), Buffer.alloc(0)];
+/** Waits for the task, and stores its files. Aborting `stop` cancels it. */
+export async function finishTask({ api, members }: Platform, id: string, { activity, isOutputUsed }: AttemptRequest, stop: AbortSignal): Promise<Outcome> {
+  const { upload = {} } = activity;
+  const wanted = Object.keys(upload).filter((file) => file !== STREAMS.upload);
+  const uploads = new Uploads(api, upload);
+  const files = new ResultFiles(id, wanted, uploads);
+  const streamed = STREAMS.upload in upload ? uploads.open(STREAMS.upload) : undefined;
+  const bytesMax = isOutputUsed === true ? LIMITS.storedOutputBytesMax : LIMITS.outputBytesMax;
+  const stdout: Uint8Array[] = [];
+  let [bytes, stderr] = [0, Buffer.alloc(0)];
   const keep = (data: Uint8Array): void => {
-    if (stdout.length <= LIMITS.outputBytesMax) stdout = Buffer.concat([stdout, data]);
+    if (streamed !== undefined) streamed.write(data);
+    else if ((bytes += data.length) <= bytesMax) stdout.push(data);
   };
   const reader = new TranscriptReader((stream, data) => {
     if (stream === 1) keep(files.push(data));
@@ -100,27 +127,29 @@ export async function finishTask({ api, directory, members }: Platform, id: stri
     for await (const { task, output } of api.stream('tasks.output', { task: id })) {
       last = task;
       reader.push(Buffer.from(output, 'base64'));
+      await uploads.drained();
     }
     const { rest, isComplete } = files.end();
     keep(rest);
-    const result: Outcome = stdout.length > LIMITS.outputBytesMax ? { outputDropped: true } : { output: stdout.toString().replace(/[\r\n]+$/, '') };
+    const result: Outcome = bytes > bytesMax ? { outputDropped: true } : await outcomeOf(api, withoutFinalBreaks(Buffer.concat(stdout)), isOutputUsed);
     if (last?.state === 'unknown') return { error: `${members.self().name} restarted while the step ran`, interrupted: true };
     if (last?.state !== 'done') return { ...result, error: last?.reason ?? 'the task was stopped' };
     const lastLine = stderr.toString().trim().split('\n').at(-1) ?? '';
     if (last.exitCode === null) return { ...result, error: last.reason ?? 'the command was killed from outside' };
     if (last.exitCode !== 0) return { ...result, error: `exit code ${String(last.exitCode)}${lastLine === '' ? '' : `: ${lastLine}`}` };
-    for (const [file, name] of uploads) {
-      if (!isComplete || !files.saved.includes(join(folder, file))) return { error: `${file} is not a complete file; to store a folder, pack it with tar` };
-      const { version } = await api.call('objects.put', { name }, { body: createReadStream(join(folder, file)) });
-      result.stored = { ...result.stored, [name]: version };
-    }
-    return result;
+    const missing = wanted.find((file) => !isComplete || !files.saved.includes(file));
+    if (missing !== undefined) return { error: `${missing} is not a complete file; to store a folder, pack it with tar` };
+    return Object.keys(upload).length === 0 ? result : { ...result, stored: await uploads.commit() };
   } catch (error) {
     cancel();
     throw error;
   } finally {
     stop.removeEventListener('abort', cancel);
     files.end();
-    if (uploads.length > 0) rmSync(folder, { recursive: true, force: true });
+    uploads.abort();
   }
+}
+
+function withoutFinalBreaks(bytes: Buffer): string {
+  return bytes.toString('utf8', 0, bytes.findLastIndex((byte) => byte !== 0x0a && byte !== 0x0d) + 1);
 }

@@ -38,13 +38,13 @@ export class Runs {
   async start({ workflow: given, inputs, dryRun }: Input<'workflows.run'>, caller: Principal): Promise<RunView> {
     if (typeof given !== 'string') {
       await this.#registry.accept(given as Workflow, caller, inputs);
-      return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid }, caller, dryRun);
+      return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid, rules: 2 }, caller, dryRun);
     }
     await this.#catchUp();
-    const { version, origin } = this.#registry.find(given);
+    const { version, origin, rules } = this.#registry.find(given);
     const workflow = this.#repository.definition(version);
     await this.#registry.verify(workflow, caller, inputs);
-    return this.#create(workflow, { inputs, origin, version }, caller, dryRun);
+    return this.#create(workflow, { inputs, origin, version, ...(rules && { rules }) }, caller, dryRun);
   }
 
   /** Uses the given definition, else the saved one if it was saved after the run began, else the run's own. */
@@ -53,7 +53,7 @@ export class Runs {
     const previous = await this.find(reference);
     if (previous.state === 'running') throw new Fault(errors['RN-WORKFLOW-003'], `run ${previous.id} has not finished; wait for it, or cancel it`);
     const saved = this.#repository.saved.get(previous.workflow);
-    const { version, origin } = saved !== undefined && saved.savedAt >= previous.startedAt ? saved : previous;
+    const { version, origin, rules } = saved !== undefined && saved.savedAt >= previous.startedAt ? saved : previous;
     const workflow = (definition as Workflow | undefined) ?? this.#repository.definition(version);
     if (workflow.name !== previous.workflow)
       throw new Fault(errors['RN-WORKFLOW-001'], `the file defines ${workflow.name}, but the run is one of ${previous.workflow}`);
@@ -61,7 +61,7 @@ export class Runs {
     if (from !== undefined && !steps.includes(from)) throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${from}'${suggest(from, steps)}`);
     const inputs = { ...Object.fromEntries(Object.entries(previous.inputs).filter(([name]) => Object.hasOwn(workflow.inputs ?? {}, name))), ...given };
     await (definition === undefined ? this.#registry.verify(workflow, caller, inputs) : this.#registry.accept(workflow, caller, inputs));
-    const source = definition === undefined ? { version, origin } : { origin: this.#platform.members.self().aid };
+    const source = definition === undefined ? { version, origin, ...(rules && { rules }) } : { origin: this.#platform.members.self().aid, rules: 2 as const };
     const retry = { of: previous.id, from: from ?? null };
     return this.#create(workflow, { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } }, caller, dryRun);
   }

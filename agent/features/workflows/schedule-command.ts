@@ -3,6 +3,7 @@ import type { LastRun, ScheduleView } from '#agent/features/workflows/schedule.t
 import { concludeFrom } from '#agent/features/plans/conclusion.ts';
 import { type Graph, stepWords } from '#agent/features/plans/graph.ts';
 import { conclusionDocument, tellConclusion } from '#agent/features/plans/print-conclusion.ts';
+import { graphFault } from '#agent/features/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -11,6 +12,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';
+import { installedVerbs } from './run-query.ts';
 
 const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const POLL_MS = 250;
@@ -60,10 +62,10 @@ export async function showSchedule(invocation: Invocation, context: VerbContext)
   return tell(await read(invocation, context), context);
 }
 
-function tell({ schedule, answers }: Awaited<ReturnType<typeof read>>, context: VerbContext): ExitCode {
+function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, context: VerbContext): ExitCode {
   const { output } = context;
-  const conclusion = answers === null ? null : concludeFrom(schedule.steps, new Map(answers));
-  output.document('schedule', { ...schedule, ...(conclusion === null ? {} : conclusionDocument(conclusion)) });
+  const conclusion = answers === null ? null : concludeFrom(schedule.steps, new Map(answers), verbs);
+  output.document('schedule', { ...schedule, ...(conclusion === null ? {} : conclusionDocument(conclusion, verbs)) });
   output.line(
     ...renderPairs([
       ['schedule', schedule.id],
@@ -76,7 +78,7 @@ function tell({ schedule, answers }: Awaited<ReturnType<typeof read>>, context: 
   );
   if (conclusion !== null && conclusion.answered.length > 0) {
     output.line('');
-    tellConclusion(schedule.steps, conclusion, context);
+    tellConclusion(schedule.steps, conclusion, context, verbs);
   }
   return schedule.last === null || schedule.last.state === 'well' ? EXIT.ok : EXIT.failed;
 }
@@ -86,7 +88,11 @@ function lastWords(last: LastRun | null): string {
 }
 
 async function read(invocation: Invocation, { signal }: VerbContext) {
-  return clientFor(invocation).call('schedule', { schedule: invocation.argument(0) ?? '' }, { signal });
+  const client = clientFor(invocation);
+  const { schedule, answers } = await client.call('schedule', { schedule: invocation.argument(0) ?? '' }, { signal });
+  const verbs = await installedVerbs(client, schedule.steps);
+  // The plugin of its query may have been removed.
+  return { schedule, verbs, answers: graphFault(schedule.steps, verbs) === undefined ? answers : null };
 }
 
 /** `robonet schedule run`: now, and to its end. */

@@ -103,11 +103,12 @@ export class Scheduler {
     if (due.kind === 'wait') return due.until - now;
     if (mono < this.#settledAt) return this.#settledAt - mono;
     const writes: Change[] = [];
-    if (due.kind === 'missed')
+    if (due.kind === 'missed' || (due.kind === 'run' && repository.isRunning(workflow.name))) {
+      const before = repository.status.get(workflow.name) ?? NO_STATUS;
       writes.push(
-        repository.status.put(workflow.name, missedStatus(repository.status.get(workflow.name) ?? NO_STATUS, workflow.name, saved.schedule, due.at, now)),
+        repository.status.put(workflow.name, missedStatus(before, workflow.name, saved.schedule, due.at, now, due.kind === 'run' ? 'running' : 'late')),
       );
-    else if (due.kind === 'run' && !repository.isRunning(workflow.name)) {
+    } else if (due.kind === 'run') {
       if (this.#isFull()) return RETRY_MS;
       writes.push(...this.#start(entry, { kind: 'time', time: new Date(due.at).toISOString() }));
     }
@@ -155,12 +156,17 @@ export class Scheduler {
     // `robonet status` reports it.
     if (this.#platform.authority.rightsOf(saved.author, subjectOf(saved.version)).role === null) return [];
     const startedAt = Math.round(this.#platform.clock.now().wall);
-    return this.#term.repository.start(newRun(workflow, { trigger, origin: saved.origin, version: saved.version, author: saved.author, startedAt }));
+    return this.#term.repository.start(
+      newRun(workflow, { trigger, origin: saved.origin, version: saved.version, author: saved.author, ...(saved.rules && { rules: saved.rules }), startedAt }),
+    );
   }
 
   #commit({ key, workflow }: Entry, cursor: Cursor, writes: readonly Change[]): Promise<boolean> {
     const { repository, fence } = this.#term;
     const { cursors, saved } = repository;
-    return repository.commit([cursors.put(key, cursor), ...writes], [...fence, cursors.unchanged(key), saved.unchanged(workflow.name)]);
+    return repository.commit(
+      [cursors.put(key, cursor), ...writes],
+      [...fence, cursors.unchanged(key), saved.unchanged(workflow.name), repository.status.unchanged(workflow.name)],
+    );
   }
 }

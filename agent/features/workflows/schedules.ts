@@ -2,6 +2,7 @@
 import { type Graph, graphId } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/plans/limits.ts';
 import { timingWords } from '#agent/features/plans/timing.ts';
+import { graphFault } from '#agent/features/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -15,6 +16,7 @@ import { meantBy } from './meant.ts';
 import { NO_STATUS, type SavedRecord, type ScheduleRecord } from './records.ts';
 import type { Registry } from './registry.ts';
 import { newRun, type Repository } from './repository.ts';
+import { installedVerbs } from './run-query.ts';
 import { type Draft, type ScheduleView, timingOf } from './schedule.ts';
 import { nextAfter } from './timing.ts';
 
@@ -40,14 +42,16 @@ export class Schedules {
     this.#history = history;
   }
 
-  draft(steps: Graph): Draft {
+  async draft(steps: Graph): Promise<Draft> {
+    const fault = graphFault(steps, await installedVerbs(this.#platform.api, steps));
+    if (fault !== undefined) throw new Fault('RN-AGENT-008', `invalid steps: ${fault}`);
     return draftOf(steps, this.#platform.node, this.#now());
   }
 
   /** The same plan is saved once. */
   async add(sentence: string, steps: Graph, caller: Principal): Promise<ScheduleView> {
     // Refuses what cannot run while a person is there to read why.
-    this.draft(steps);
+    await this.draft(steps);
     const id = graphId(steps);
     const all = this.#all();
     if (!all.some(({ schedule }) => schedule.id === id)) {

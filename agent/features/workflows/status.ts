@@ -37,18 +37,29 @@ export function scheduleStatus(before: Status, schedule: ScheduleRecord, run: Ru
   const isShown = end.state === 'told' || (end.state === 'failed' && hasTell);
   const isSame = before.last?.state === end.state && before.last.nodes.join(' ') === end.nodes.join(' ') && (before.told !== null) === isShown;
   return {
+    ...before,
     last: { ...end, nodes: [...end.nodes], at: run.startedAt, tookMs: Math.max(0, now - run.startedAt) },
     told: isShown ? { since: before.told?.since ?? now, text: end.text } : null,
     event: isSame && !isAction ? before.event : { id: run.id, code: SCHEDULE_EVENTS[end.state], text: `"${schedule.sentence}": ${end.text}` },
   };
 }
 
-export function missedStatus(before: Status, name: string, schedule: ScheduleRecord | undefined, at: Millis, now: Millis): Status {
-  const text = `the run at ${new Date(at).toISOString()} was skipped, because no node could start it in time`;
-  const id = String(at);
-  if (schedule === undefined) return { ...before, event: { id, code: 'WORKFLOW_MISSED', text: `${name}: ${text}` } };
-  const told = stepOf(schedule.steps, 'tell') === undefined ? before.told : { since: before.told?.since ?? now, text };
-  return { ...before, told, event: { id, code: 'SCHEDULE_MISSED', text: `"${schedule.sentence}": ${text}` } };
+const SKIP_REASONS = { late: 'no node could start it in time', running: 'the run before it had not ended' };
+
+export function missedStatus(
+  before: Status,
+  name: string,
+  schedule: ScheduleRecord | undefined,
+  at: Millis,
+  now: Millis,
+  reason: keyof typeof SKIP_REASONS = 'late',
+): Status {
+  const why = SKIP_REASONS[reason];
+  const text = `the run at ${new Date(at).toISOString()} was skipped, because ${why}`;
+  const [id, skipped] = [String(at), { count: (before.skipped?.count ?? 0) + 1, at, why }];
+  if (schedule === undefined) return { ...before, skipped, event: { id, code: 'WORKFLOW_MISSED', text: `${name}: ${text}` } };
+  const told = stepOf(schedule.steps, 'tell') === undefined || reason === 'running' ? before.told : { since: before.told?.since ?? now, text };
+  return { ...before, told, skipped, event: { id, code: 'SCHEDULE_MISSED', text: `"${schedule.sentence}": ${text}` } };
 }
 
 const named = (names: readonly string[] = []): readonly { readonly name: string }[] => names.map((name) => ({ name }));

@@ -33,3 +33,28 @@ export function dueOf(trigger: Trigger, served: Millis, now: Millis, zone: strin
   if (recent <= now) return { kind: 'run', at: recent };
   return { kind: trigger.catch_up === 'none' ? 'missed' : 'run', at: first };
 }
+
+export function nextTimes(trigger: Trigger, after: Millis, defaultZone: string, count: number): readonly Millis[] {
+  const next = count === 0 ? Infinity : nextAfter(trigger, after, defaultZone);
+  return next === Infinity ? [] : [next, ...nextTimes(trigger, next, defaultZone, count - 1)];
+}
+
+/** Where a valid pattern means something else in another cron, or than it seems to. */
+export function cronWarnings(pattern: string): readonly string[] {
+  const [minute = '', hour = '', day = '*', , weekday = '*'] = pattern.trim().split(/\s+/);
+  const warnings: string[] = [];
+  if (![day, weekday].some((field) => field === '*' || field === '?') && !weekday.startsWith('+')) {
+    const elsewhere = day.startsWith('*') || weekday.startsWith('*') ? "Debian's cron and systemd run" : 'systemd runs';
+    warnings.push(`this runs when the day of the month OR the weekday matches; ${elsewhere} it only when both do. Set one of them to *`);
+  }
+  if (minute === '*' && /^\d+$|^\*\/\d+$/.test(hour)) warnings.push('this runs every minute of those hours; for one run, write 0 as the minute');
+  for (const [field, size, period] of [
+    [minute, 60, 'hour'],
+    [hour, 24, 'day'],
+    [day, 1, 'month'],
+  ] as const) {
+    const step = Number(/^\*\/(\d+)$/.exec(field)?.[1] ?? 1);
+    if (size % step !== 0) warnings.push(`${field} starts again each ${period}, so the last interval can be shorter`);
+  }
+  return warnings;
+}

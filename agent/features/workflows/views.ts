@@ -17,6 +17,10 @@ export function stepViews(workflow: Workflow, records: ReadonlyMap<string, StepR
       ...(records.get(key) ?? PENDING),
       compensation: records.get(key + COMPENSATION) ?? null,
     });
+    if (records.get(name)?.batches !== undefined) {
+      const keys = [...records.keys()].filter((key) => key.startsWith(`${name}[`));
+      return [name, ...keys.sort((a, b) => a.length - b.length || (a < b ? -1 : 1))].map(view);
+    }
     return [view(name), ...Array.from({ length: records.get(name)?.items ?? 0 }, (_, index) => view(itemKey(name, index)))];
   });
 }
@@ -33,7 +37,7 @@ export function describeWorkflow({ name, description, triggers = [] }: Workflow,
   };
 }
 
-function describeTrigger({ cron, every, at, timezone, file_stored: prefix, alert }: Trigger, zone: string): string {
+export function describeTrigger({ cron, every, at, timezone, file_stored: prefix, alert }: Trigger, zone: string): string {
   if (cron !== undefined) return `cron ${cron} (${timezone ?? zone})`;
   if (every !== undefined) return timingWords({ kind: 'interval', minutes: millisOf(every) / MINUTE });
   if (at !== undefined) return `at ${at}`;

@@ -30,7 +30,17 @@ describe('a workflow file', () => {
     ['steps:\n  a: { action: reboot, on: [], all: false }', /:3:.*`all: true` for every node/],
     ['steps:\n  a: { action: reboot, on: pi, all: true }', /:3:.*selects every node/],
     ['steps:\n  a: { run: x, all: true }', /:3:.*does not apply/],
-    ['steps:\n  a: { query: { ask: [weather] } }', /:3:.*unknown query/],
+    ['steps:\n  a: { query: { ask: [disk], rank: { question: disk, column: x, order: top, count: 1 } } }', /:3:.*no such column/],
+    ['steps:\n  a:\n    run: |\n      date\n      if [[ -e x ]]; then :; fi', /:6:1: .*\[\[ needs bash/],
+    ['steps:\n  a:\n    run: test "$1" == x', /:4:.*== needs bash/],
+    ['inputs: { who: x }\nsteps:\n  a:\n    run: echo "$who"', /:5:.*write \$\{\{ inputs.who \}\}/],
+    ['inputs: { who: x }\nsteps:\n  a:\n    run: echo {{ inputs.who }}', /:5:.*write \$\{\{ inputs.who \}\}/],
+    ['steps:\n  a:\n    run: echo a=1 >> $GITHUB_OUTPUT', /:4:.*print the value/],
+    ['steps:\n  a:\n    run: |\n      #!/usr/bin/python3\n      print(${{ run.id }})', /:6:1: .*env:/],
+    ['steps:\n  a:\n    run: echo $${{ run.id }}', /:4:.*dollar sign/],
+    ['steps:\n  a: { run: x, if: always() }', /:3:.*when: always/],
+    ['steps:\n  a: { pool: p, with: { id: 007 } }', /:3:.*number 7/],
+    ['steps:\n  a: { run: x, secrets: { A: b } }', /:3:.*on: NODE/],
     ['steps:\n  - run: x', /:3:.*NAME: \{ run: COMMAND \}/],
     ['triggers: [{ cron: 0 25 * * * }]\nsteps: { a: { run: x } }', /:2:.*expected minute, hour/],
     ['triggers: [{ cron: 0 0 31 2 * }]\nsteps: { a: { run: x } }', /:2:.*never comes/],
@@ -43,6 +53,20 @@ describe('a workflow file', () => {
       a: { run: 'true', env: { N: '007' } },
       b: { run: ['sleep', '1'], after: ['a'], retry: 2 },
     });
+  });
+
+  it('keeps numbers as typed, and takes anchors and unquoted cron lines', () => {
+    const { steps, triggers } = read(
+      'x-all: &all { retry: 2, timeout: 1m }\ntriggers:\n- cron: */5 * * * * # often\n- { cron: 0 8,20 * * *, tz: UTC }\n- cron: @daily\n' +
+        'steps:\n  a:\n    <<: *all\n    retry: 1\n    for_each: [3.10, 007, 5, { v: 1.0 }]\n    run: &say echo "[[ {a,b}"\n  b: { run: *say }',
+    );
+    expect(triggers.map(({ cron }) => cron)).toEqual(['*/5 * * * *', '0 8,20 * * *', '@daily']);
+    expect(steps).toEqual({ a: { retry: 1, timeout: '1m', for_each: ['3.10', '007', 5, { v: '1.0' }], run: steps.b.run }, b: { run: 'echo "[[ {a,b}"' } });
+    expect(() => read('steps: { a: { pool: p, with: &w [*w, *w] } }')).toThrow(/:2:/);
+  });
+
+  it('warns where cron dialects differ', () => {
+    expect(parseWorkflow('w', 'name: w\ntriggers: [{ cron: 0 0 */2 * 1 }]\nsteps: { a: { run: x } }').warnings[0]).toMatch(/^w:2:.*Debian's cron/);
   });
 
   it('orders steps by `after` and by the values they use', () => {

@@ -61,6 +61,7 @@ steps:
   d: { call: kv.put, with: { key: x } }
   e: { call: drain }
   f: { skill: juggle }
+  g: { query: { ask: [weather] } }
 `,
     );
     const { code, err } = await workflow('run', path);
@@ -73,6 +74,7 @@ steps:
       /:7:.*value/,
       /:8:.*high-risk/,
       /:9:.*juggle/,
+      /:10:.*unknown query/,
     ])
       expect(err).toMatch(expected);
     expect((await json('list', 'impossible')).runs).toEqual([]);
@@ -187,13 +189,56 @@ steps:
   });
 
   it('times out, and refuses to pass on oversized output', async () => {
-    const path = file('limits', 'steps:\n  hang: { run: sleep 600, timeout: 1s }\n  big: { run: seq 20000 }\n  use: { run: "echo ${{ steps.big.output }}" }\n');
+    const path = file(
+      'limits',
+      'steps:\n  hang: { run: sleep 600, timeout: 1s }\n  big: { run: seq 20000 && head -c 9000000 /dev/zero }\n  use: { run: "echo ${{ steps.big.output }}" }\n',
+    );
     expect(byName(await json('run', path))).toMatchObject({
       hang: { state: 'failed', note: expect.stringContaining('timed out after 1') },
       big: { state: 'succeeded' },
       use: { state: 'failed', note: expect.stringContaining('too large') },
     });
     expect((await workflow('logs', 'limits', 'big')).out).toContain('\n19999\n20000\n');
+  });
+
+  it('passes large outputs and streams through the store', async () => {
+    const path = file(
+      'large',
+      `steps:
+  big: { run: seq 20000, on: shed }
+  piped: { run: wc -l, stdin: "\${{ steps.big.output }}" }
+  word: { run: "printf %s \${{ steps.big.output }} | tail -1" }
+  pack: { run: head -c 9000000 /dev/zero, upload: { /dev/stdout: zeros } }
+  broken: { run: echo half; exit 1, upload: { /dev/stdout: zeros }, after: pack, fallback: { run: "true" } }
+  count: { run: wc -c, download: { /dev/stdin: zeros }, after: broken }
+`,
+    );
+    expect(byName(await json('run', path))).toMatchObject({ piped: { output: '19999' }, word: { output: '20000' }, count: { output: '9000000' } });
+  });
+
+  it('runs a long list in batches, and retries only its failed items', async () => {
+    const ran: string[] = [];
+    const handler = ({ input }) => (ran.push(input) === 3 ? Promise.reject(new Error('no paper')) : input);
+    const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('many', handler, { concurrency: 100 });
+    const each = '{ pool: many, with: "${{ item }}", for_each: "${{ steps.list.output }}", concurrency: 200 }';
+    const path = file('many', `steps:\n  list: { run: seq 600 }\n  each: ${each}\n  last: { run: "echo \${{ steps.each.output[599] }}" }\n`);
+    const first = await json('run', path);
+    expect([first.steps.length, byName(first).each.note]).toEqual([4, '1 of 600 items failed: no paper']);
+    expect([byName(await json('retry', first.id)).last.output, ran.length]).toEqual(['600', 601]);
+    await worker.drain();
+  });
+
+  it('gives a step its grant and secrets after approval', async () => {
+    writeFileSync(join(mesh.folder, 'token'), 'hunter2-long');
+    await mesh.agents[0].robonet(['secret', 'set', 'token', '--on', 'shed', '--file', join(mesh.folder, 'token')]);
+    const step = '{ run: "echo ${#T} $T ${{ item }} ${{ inputs.n }}", for_each: [x], on: shed, secrets: { T: token } }';
+    const run = await json('run', file('granted', `inputs: { n: 1 }\nsteps:\n  a: ${step}\n`));
+    expect(byName(run)['a[0]'], JSON.stringify(run)).toMatchObject({ output: '12 ************ x 1', attempts: [{ node: 'shed' }] });
+  });
+
+  it('previews the times of a trigger', async () => {
+    const { out } = await workflow('check', file('times', 'triggers: [{ cron: 30 3 * * mon, timezone: Asia/Tokyo }]\nsteps: { a: { run: date } }'));
+    expect(out.match(/Mon \S+ 03:30 Asia\/Tokyo/g)).toHaveLength(5);
   });
 
   it('points to the workers when a pool step times out', async () => {

@@ -35,7 +35,7 @@ describe('config.yaml', () => {
     ['a skill without a program', 'skills: {count: []}\n', 'skills.count'],
     ['a list element', 'peers:\n  - ok.local\n  - "-x"\n', 'config.yaml:3:5: peers.1: "-x" is not allowed; expected extra addresses'],
     ['a name that could upset a terminal', 'name: "a\\e[2J"\n', 'config.yaml:1:7: name:'],
-    ['an alias', 'name: &a pi\nlabels: {x: *a}\n', 'config.yaml:2:13: aliases (*name) are not allowed'],
+    ['an alias without its anchor', 'name: &b pi\nlabels: {x: *a}\n', 'config.yaml:2:13: no anchor (&name) above has this name'],
     ['a key given twice', 'port: 1\nport: 2\n', 'config.yaml:2:1: this key appears twice'],
     ['broken YAML', 'name: [a\n', 'config.yaml:2:1:'],
     ['a list instead of settings', '- a\n', 'config.yaml:1:1: expected settings'],

@@ -5,6 +5,7 @@
  * - `.describe('a port from 1 to 65535')` completes "expected …" in errors.
  * - `.meta({ aliases: ['ssid'] })` gives a key other names.
  * - `.meta({ verbatim: true })` marks free text, such as a password, in which YAML's punctuation is likely to be content.
+ * - `.meta({ spelling: 'keep' })` reads an untyped 3.10 or 007 as text, and `'check'` refuses it.
  */
 import type * as z from 'zod';
 import { describeIssue, WRONG_FORM } from '#core/node/validation.ts';
@@ -48,7 +49,9 @@ function quoteVerbatim(text: string, keys: readonly string[]): string {
     const value = rest.trimEnd();
     const hasPunctuation = /^[!&*@%`|>[\]{},]|^[-?] |:( |$)/.test(value);
     const mayBeYaml = /^["'#]|\s#|^[|>][+\d-]{0,2}$|^!!str |, *[\w-]+: /.test(value);
-    return keys.includes(foldKey(key)) && hasPunctuation && !mayBeYaml ? `${start}'${value.replaceAll("'", "''")}'` : line;
+    const [, sign, name = ''] = /^([&*])([\w-]+)(?: |$)/.exec(value) ?? [];
+    const isLinked = sign !== undefined && new RegExp(`[:-] +\\${sign === '&' ? '*' : '&'}${name}(?![\\w-])`).test(text);
+    return keys.includes(foldKey(key)) && hasPunctuation && !mayBeYaml && !isLinked ? `${start}'${value.replaceAll("'", "''")}'` : line;
   });
 }
 

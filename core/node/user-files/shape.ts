@@ -11,9 +11,12 @@ export function foldKey(key: string): string {
 export class Shape {
   /** Unions are flattened into their alternatives. */
   readonly #options: readonly JsonSchema[];
+  /** What becomes of a value such as 3.10 or 007 here and below, where the schema names no type. */
+  readonly spelling: unknown;
 
-  constructor(schemas: readonly (JsonSchema | boolean | undefined)[]) {
+  constructor(schemas: readonly (JsonSchema | boolean | undefined)[], inherited?: unknown) {
     this.#options = schemas.flatMap(alternatives);
+    this.spelling = this.#options.find((option) => 'spelling' in option)?.['spelling'] ?? inherited;
   }
 
   static of(schema: z.ZodType): Shape {
@@ -42,9 +45,14 @@ export class Shape {
   }
 
   child(key: PropertyKey): Shape {
-    if (typeof key === 'number') return new Shape(this.#options.flatMap(({ prefixItems, items }) => [prefixItems?.[key] ?? items].flat()));
+    if (typeof key === 'number')
+      return new Shape(
+        this.#options.flatMap(({ prefixItems, items }) => [prefixItems?.[key] ?? items].flat()),
+        this.spelling,
+      );
     return new Shape(
       this.#options.map(({ properties = {}, additionalProperties }) => (Object.hasOwn(properties, key) ? properties[String(key)] : additionalProperties)),
+      this.spelling,
     );
   }
 

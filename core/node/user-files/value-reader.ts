@@ -1,5 +1,5 @@
 /** Turns YAML nodes into plain values. The schema, not the look of a value, decides whether it is text, a number or a boolean. */
-import { isAlias, isMap, isScalar, isSeq, type Scalar, type YAMLMap } from 'yaml';
+import { type Alias, isAlias, isMap, isScalar, isSeq, type Pair, type Scalar, type YAMLMap } from 'yaml';
 import { ENCODING_ADVICE, UNDECODABLE } from '../text-encoding.ts';
 import type { FileProblem, Position } from './problem.ts';
 import type { Shape } from './shape.ts';
@@ -10,12 +10,16 @@ export type KeyPath = readonly PropertyKey[];
 /** Replaces a value that could not be read, so that it never passes for one that was left out. */
 const UNREADABLE = Symbol('unreadable');
 const DEPTH_MAX = 64;
+/** Aliases of aliases multiply, so a short file could fill the memory. */
+const ALIASED_VALUES_MAX = 20_000;
 
 export class ValueReader {
   readonly problems: FileProblem[] = [];
   readonly warnings: FileProblem[] = [];
   readonly #source: YamlSource;
   readonly #nodes = new Map<string, { readonly key: unknown; readonly value: unknown }>();
+  #aliasDepth = 0;
+  #aliasedValues = 0;
 
   constructor(source: YamlSource) {
     this.#source = source;
@@ -31,7 +35,8 @@ export class ValueReader {
   /** `undefined` for an empty value. */
   read(node: unknown, shape: Shape, path: KeyPath): unknown {
     if (path.length > DEPTH_MAX) return this.#refuse(node, `the file is nested more than ${DEPTH_MAX} levels deep`);
-    if (isAlias(node)) return this.#refuse(node, `aliases (*name) are not allowed; write the value out, or if * is part of it, ${QUOTE_ADVICE}`);
+    if (this.#aliasDepth > 0) this.#aliasedValues += 1;
+    if (isAlias(node)) return this.#follow(node, (target) => this.read(target, shape, path));
     if (isMap(node)) return this.#map(node, shape, path);
     if (isScalar(node)) return this.#scalar(node, shape, path);
     if (!isSeq(node)) return undefined;
@@ -45,9 +50,34 @@ export class ValueReader {
     return values;
   }
 
+  #follow(alias: Alias, read: (target: unknown) => unknown): unknown {
+    const target = this.#source.aliases.get(alias);
+    if (target === undefined) return this.#refuse(alias, `no anchor (&name) above has this name; if * is part of the value, ${QUOTE_ADVICE}`);
+    if (this.#aliasedValues > ALIASED_VALUES_MAX || this.#aliasDepth > DEPTH_MAX) {
+      this.#aliasedValues = Infinity;
+      return this.problems.length > 0 ? UNREADABLE : this.#refuse(alias, 'the aliases (*name) repeat too much; write the values out');
+    }
+    this.#aliasDepth += 1;
+    const value = read(target);
+    this.#aliasDepth -= 1;
+    return value;
+  }
+
+  /** The entries that `<<` brings in. Of several maps, the first wins. */
+  #merged({ key, value }: Pair, shape: Shape, path: KeyPath): readonly (readonly [string, unknown])[] {
+    return (isSeq(value) ? value.items.toReversed() : [value]).flatMap((item) => {
+      const map = this.read(item, shape, path);
+      if (typeof map === 'object' && map !== null && !Array.isArray(map)) return Object.entries(map);
+      if (map !== UNREADABLE) this.#refuse(key, '<< takes the alias of a map, as in `<<: *defaults`');
+      return [];
+    });
+  }
+
   #map(node: YAMLMap, shape: Shape, path: KeyPath): unknown {
     const entries = new Map<string, unknown>();
-    for (const pair of node.items) {
+    const isMerge = ({ key }: Pair): boolean => isScalar(key) && key.type === 'PLAIN' && key.source === '<<';
+    const merged = new Map(node.items.filter(isMerge).flatMap((pair) => this.#merged(pair, shape, path)));
+    for (const pair of node.items.filter((item) => !isMerge(item))) {
       if (!isScalar(pair.key)) return this.#refuse(pair.key, `a key must be plain text; if the braces are part of a value, ${QUOTE_ADVICE}`);
       if (node.flow === true && pair.value === null)
         return this.#refuse(pair.key, `expected \`key: value\`; if a comma or brace is part of a value, ${QUOTE_ADVICE}`);
@@ -56,6 +86,7 @@ export class ValueReader {
       const known = shape.keyFor(typed);
       const key = known ?? typed;
       const child = shape.child(key);
+      merged.delete(key);
       this.#nodes.set(JSON.stringify([...path, key]), pair);
       const value = entries.has(key) ? this.#refuse(pair.key, 'this key appears twice; remove one') : this.read(pair.value, child, [...path, key]);
       if (value !== undefined) entries.set(key, value);
@@ -63,19 +94,26 @@ export class ValueReader {
       // A misspelt key whose value looks like a comment must still be reported.
       else if (known === undefined && isScalar(pair.value) && /^#\S/.test(this.#restOfLine(pair.value))) entries.set(key, null);
     }
-    return Object.fromEntries(entries);
+    return Object.fromEntries([...merged, ...entries]);
   }
 
   #scalar(node: Scalar, shape: Shape, path: KeyPath): unknown {
     const text = scalarText(node);
     const isPlain = node.type === 'PLAIN';
     if (text.includes(UNDECODABLE)) return this.#refuse(node, ENCODING_ADVICE);
-    if (node.tag?.startsWith('!') === true || ((node.anchor ?? node.tag) !== undefined && text === '') || (node.anchor !== undefined && shape.isVerbatim))
+    if (
+      node.tag?.startsWith('!') === true ||
+      ((node.anchor ?? node.tag) !== undefined && text === '') ||
+      (node.anchor !== undefined && shape.isVerbatim && ![...this.#source.aliases.values()].includes(node))
+    )
       return this.#refuse(node, `a leading ! or & has a meaning in YAML; ${QUOTE_ADVICE}`);
     if (isPlain && /^[“„‘].*[”“’]$/.test(text)) return this.#refuse(node, 'these are typographic quotes; use straight ones');
     if (isPlain && shape.isVerbatim) return this.#verbatim(node, path.map(String).join('.'));
     // In a list of words, such as a command, `null` and `~` are words.
     if (isEmpty(node) && (text === '' || typeof path.at(-1) !== 'number')) return text !== '' && shape.allows('null') ? null : undefined;
+    if (typeof node.value !== 'string' && String(node.value) !== text && shape.spelling === 'keep') return text;
+    if (typeof node.value === 'number' && String(node.value) !== text && shape.spelling === 'check' && !/^-?(?:0\.\d+|[1-9]\d{0,14}\.0+)$/.test(text))
+      return this.#refuse(node, `YAML reads this as the number ${String(node.value)}; write that, or to keep it as typed, ${QUOTE_ADVICE}`);
     return convert(node, shape);
   }
 

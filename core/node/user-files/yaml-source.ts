@@ -1,5 +1,5 @@
 /** Parses YAML that users type. Syntax errors say how to fix the line and never quote it, since it may hold a secret. */
-import { type Document, type ErrorCode, isNode, isScalar, LineCounter, parseDocument, type Scalar } from 'yaml';
+import { type Alias, type Document, type ErrorCode, isAlias, isNode, isScalar, LineCounter, type Node, parseDocument, type Scalar, visit } from 'yaml';
 import { splitLines } from '../text-encoding.ts';
 import type { FileProblem, Position } from './problem.ts';
 
@@ -8,6 +8,8 @@ export interface YamlSource {
   readonly text: string;
   readonly document: Document.Parsed;
   readonly errors: readonly FileProblem[];
+  /** The node that each alias stands for. */
+  readonly aliases: ReadonlyMap<Alias, Node | undefined>;
   readonly positionOf: (node: unknown) => Position;
 }
 
@@ -43,7 +45,24 @@ export function parseYaml(typed: string): YamlSource {
     text.startsWith('{\\rtf') || text.includes('\0')
       ? [{ line: 1, column: 1, text: 'this is not a plain text file; save it as plain text in UTF-8' }]
       : document.errors.map(({ code, pos }) => ({ ...at(pos[0]), text: ADVICE[code] ?? LINE_ADVICE }));
-  return { text, document, errors, positionOf: (node) => at(isNode(node) ? (node.range?.[0] ?? 0) : 0) };
+  return {
+    text,
+    document,
+    errors,
+    aliases: errors.length > 0 || !text.includes('*') ? new Map() : aliasesOf(document),
+    positionOf: (node) => at(isNode(node) ? (node.range?.[0] ?? 0) : 0),
+  };
+}
+
+function aliasesOf(document: Document): ReadonlyMap<Alias, Node | undefined> {
+  const [anchors, aliases] = [new Map<string, Node>(), new Map<Alias, Node | undefined>()];
+  visit(document, {
+    Node: (_, node) => {
+      if (isAlias(node)) aliases.set(node, anchors.get(node.source));
+      else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+    },
+  });
+  return aliases;
 }
 
 /** A scalar as it was typed: `007` and `1.10` stay what they are. */

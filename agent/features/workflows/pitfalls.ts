@@ -1,0 +1,71 @@
+/** What a file may say but would not do as its author expects, mostly habits from GitHub Actions and Dagu. Saved workflows are not checked for these. */
+import { messageOf } from '#core/node/command-line/report.ts';
+import { activitiesOf } from './check.ts';
+import type { WorkflowProblem } from './contract.ts';
+import { type Activity, listOf, type Workflow } from './definition.ts';
+import { hasTemplate } from './expressions.ts';
+import { templatesOf } from './graph.ts';
+import { bindScript, ScriptError } from './shell-script.ts';
+
+export interface Pitfall extends WorkflowProblem {
+  /** Within a script, from 0. */
+  readonly line?: number;
+  readonly isWarning?: true;
+}
+
+const COMMAND = String.raw`(?<=(?:^|[\n;&|({!]|\b(?:then|do|else|if|elif|while|until|for))\s*)`;
+/** Debian's sh fails on these, or does something else and succeeds. */
+const BASH_ONLY = new RegExp(
+  [
+    String.raw`${COMMAND}(?:\[\[(?=\s)|\(\((?=[^()]*\)\))|(?:source|declare|shopt|mapfile|readarray|let|pushd|function)(?= )|echo -n?e\b|\w+(?:\+=|=\())`,
+    String.raw`(?<=(?:\[|\btest) [^\n;&|\]]* )==(?= )`,
+    String.raw`<<<|&>|[<>]\(|\$'|(?<!\$)\{\w+\.\.\w+\}|(?<!\$)\{[\w./-]*(?:,[\w./-]*)+\}|\$\{?(?:RANDOM|SECONDS|EUID|PIPESTATUS|BASH_\w+)\b|\$\{\w+[/^,[]`,
+  ].join('|'),
+);
+const PLAIN_KEYS = ['call', 'action', 'operation', 'query', 'except', 'without', 'any_of', 'grant', 'secrets'] as const;
+
+export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, undefined> {
+  for (const key of ['inputs', 'triggers'] as const)
+    for (const [name, value] of Object.entries(workflow[key] ?? {}))
+      if (hasTemplate(typeof value === 'object' ? { ...value, description: undefined } : value))
+        yield { path: [key, key === 'triggers' ? Number(name) : name], text: 'expressions are not evaluated here; write the value, or use it in a step' };
+  for (const [name, step] of Object.entries(workflow.steps))
+    for (const [path, text] of templatesOf(step)) {
+      const [, typed] = /(?:(?<!\$)\{\{|\$\{(?!\{)|\$\(\()\s*((?:inputs|steps|trigger)\.[A-Za-z][\w.-]*)\s*[})]/.exec(text) ?? [];
+      if (typed !== undefined) yield { path: ['steps', name, ...path], text: `write \${{ ${typed} }} to use this value` };
+    }
+  for (const [parent, activity] of activitiesOf(workflow))
+    for (const pitfall of [...inActivity(activity, workflow), ...inScript(activity, workflow)]) yield { ...pitfall, path: [...parent, ...pitfall.path] };
+}
+
+function* inActivity(activity: Activity, { steps }: Workflow): Generator<Pitfall, undefined, undefined> {
+  for (const key of PLAIN_KEYS) if (hasTemplate(activity[key])) yield { path: [key], text: 'expressions are not evaluated here; write the value' };
+  const step = listOf(activity.needs).find((need) => Object.hasOwn(steps, need));
+  if (step !== undefined)
+    yield { path: ['needs'], text: `this selects nodes that have ${step}; to wait for the step, write \`after: [${step}]\``, isWarning: true };
+  const { run } = activity;
+  if (Array.isArray(run) && /(^|\/)(ba|da)?sh$/.test(run[0] ?? '') && /^-\w*c$/.test(run[1] ?? '') && hasTemplate(run[2]))
+    yield { path: ['run'], text: 'the shell would run the value as code; write the script itself after `run:`', isWarning: true };
+}
+
+function* inScript({ run, env = {}, secrets = {} }: Activity, { inputs = {} }: Workflow): Generator<Pitfall, undefined, undefined> {
+  if (typeof run !== 'string') return;
+  let bound;
+  try {
+    bound = bindScript(run);
+  } catch (error) {
+    return yield { path: ['run'], text: messageOf(error), line: error instanceof ScriptError ? error.line : 0 };
+  }
+  const { code, language } = bound;
+  const at = (index: number, text: string): Pitfall => ({ path: ['run'], text, line: code.slice(0, index).split('\n').length - 1 });
+  const bashism = language === 'sh' ? BASH_ONLY.exec(code) : null;
+  if (bashism !== null) yield at(bashism.index, `${bashism[0]} needs bash, and sh runs this script; make #!/bin/bash its first line`);
+  for (const { 1: name = '', index } of code.matchAll(/\$\{?(\w+)\b(?!:?[-=+?])/g)) {
+    if (Object.hasOwn({ ...env, ...secrets }, name) || new RegExp(String.raw`\b${name}=|\b(?:for|read|getopts)\b.* ${name}\b`).test(code)) continue;
+    if (/^GITHUB_(OUTPUT|ENV)$/.test(name)) yield at(index, `there is no $${name}; print the value, and use it as \${{ steps.NAME.output }}`);
+    else if (Object.hasOwn(inputs, name) && !/^(HOME|PATH|USER|LANG|PWD)$/.test(name))
+      yield at(index, `an input is not a variable; write \${{ inputs.${name} }}`);
+  }
+  const loop = /\bfor \w+ in \0\s*[;\n]/.exec(code);
+  if (loop !== null) yield { ...at(loop.index, 'a value is one word, so this loop runs once; use `for_each`'), isWarning: true };
+}

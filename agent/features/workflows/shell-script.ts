@@ -1,0 +1,280 @@
+/**
+ * Puts values into a shell script. Each travels in a variable, so the shell never parses it; the scanner finds out how that variable must
+ * be written at its place to give the value whole. Pure.
+ */
+import { splitTemplate } from './expressions.ts';
+
+/** Stands for an expression while the script is scanned. A script cannot contain it. */
+const VALUE = '\0';
+const SHELL = /(?:^|\/)(sh|ash|dash|bash|ksh|zsh)$/;
+const RUN_FILE = 'file=$(mktemp); trap \'rm -f "$file"\' EXIT; printf %s "$1" > "$file"; shift; "$@" "$file"';
+const HERE_DOCUMENT = /^<<(-?)[ \t]*((?:'[^'\n]*'|"[^"\n]*"|\\.|[^\s;&|<>()'"\\])+)/;
+const NUMERIC_TEST = /(?:^"?\s+|\s)-(?:eq|ne|lt|le|gt|ge)\s/;
+
+export interface BoundScript {
+  readonly command: readonly string[];
+  /** The expression for each variable. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** The script without its quoted text, comments and here-documents, at the same offsets. Empty for another language. */
+  readonly code: string;
+  /** `sh` for a shell that has only the POSIX features. */
+  readonly language: 'sh' | 'bash' | 'other';
+}
+
+export class ScriptError extends Error {
+  /** From 0. */
+  readonly line: number;
+
+  constructor(message: string, script: string, offset: number) {
+    super(message);
+    this.line = script.slice(0, offset).split('\n').length - 1;
+  }
+}
+
+/** Throws if an expression stands where no value can. */
+export function bindScript(template: string): BoundScript {
+  if (template.includes(VALUE)) throw new Error('a script cannot contain a zero byte');
+  const parts = splitTemplate(template);
+  const script = parts.filter((_, index) => index % 2 === 0).join(VALUE);
+  const words = (/^\s*#![ \t]*(\S.*)/.exec(script)?.[1] ?? '/bin/sh').trim().split(/\s+/);
+  const shell = SHELL.exec((words[0]?.endsWith('/env') === true ? words.slice(1).find((word) => !/^-|=/.test(word)) : words[0]) ?? '')?.[1];
+  if (shell === undefined || words.join('').includes(VALUE)) {
+    const advice = 'a value can go only into a shell script; pass it as `env: { NAME: "${{ … }}" }`, and read that variable';
+    if (parts.length > 1) throw new ScriptError(advice, script, script.indexOf(VALUE));
+    return { command: ['/bin/sh', '-ec', RUN_FILE, 'sh', script, ...words], variables: {}, code: '', language: 'other' };
+  }
+  const language = /^(sh|d?ash)$/.test(shell) ? 'sh' : 'bash';
+  const scanner = new Scanner(script, language === 'bash');
+  scanner.commands('');
+  const variables = scanner.uses.map((use, index): [string, string] => {
+    const source = parts[2 * index + 1] ?? '';
+    return [variableName(index), use === 'integer' ? `integer(${source})` : source];
+  });
+  return {
+    command: [...words.filter((word) => !/^--?$/.test(word)), '-ec', scanner.output.join('')],
+    variables: Object.fromEntries(variables.filter((_, index) => scanner.uses[index] !== 'comment')),
+    code: scanner.code.join(''),
+    language,
+  };
+}
+
+function variableName(index: number): string {
+  return `ROBONET_VALUE_${String(index + 1)}`;
+}
+
+interface HereDocument {
+  /** Where its delimiter is written. */
+  readonly from: number;
+  readonly to: number;
+  readonly stripsTabs: boolean;
+}
+
+class Scanner {
+  /** What each character becomes. */
+  readonly output: string[];
+  readonly code: string[];
+  readonly uses: ('text' | 'integer' | 'comment')[] = [];
+  readonly #script: string;
+  readonly #isBash: boolean;
+  readonly #documents: HereDocument[] = [];
+  #at = 0;
+  #end: number;
+  #arithmeticDepth = 0;
+
+  constructor(script: string, isBash: boolean) {
+    this.#script = script;
+    this.#isBash = isBash;
+    this.#end = script.length;
+    this.output = script.split('');
+    this.code = this.output.map((character) => (character === '\n' ? '\n' : '_'));
+  }
+
+  /** Up to and including `closer`. */
+  commands(closer: '' | ')'): void {
+    const script = this.#script;
+    let [cases, isInTest] = [0, false];
+    while (this.#at < this.#end) {
+      const at = this.#at;
+      const [character = '', ahead, before] = [script[at], script.slice(at, at + 300), script.slice(Math.max(0, at - 40), at)];
+      const startsWord = /(?:^|[\s;&|(`])$/.test(before) && this.code[at - 1] !== '_';
+      const startsCommand = startsWord && /(?:^|[\n;&|({!`]|\b(?:then|do|else|if|elif|while|until|for))\s*$/.test(before);
+      this.code[at] = character;
+      if (character === closer && cases === 0) return void (this.#at += 1);
+      if (startsCommand && /^case\s/.test(ahead)) cases += 1;
+      if (startsWord && /^esac\b/.test(ahead) && cases > 0) cases -= 1;
+      if (startsWord && /^(\[\[\s|\]\])/.test(ahead)) isInTest = character === '[';
+      if (character === '#' && startsWord) this.#literal(`${script}\n`.indexOf('\n', at), () => this.#value('', '', 'comment'));
+      else if (character === '\n') this.#bodies();
+      else if (ahead.startsWith('<<<')) this.#keep(3);
+      else if (ahead.startsWith('<<')) this.#announce(ahead);
+      else if (ahead.startsWith('((') && startsCommand && this.#isBash) this.#arithmetic(2, '(', ')');
+      else if (character === '[' && this.#isBash && /(?:^|[\s;])\w+$/.test(before) && /^\[[^\]]*\0[^\]]*\]\+?=/.test(ahead)) this.#arithmetic(1, '[', ']');
+      else if (character === '(') {
+        this.#at += 1;
+        this.commands(')');
+      } else if (this.#isBash && isInTest && this.#isNumericOperand(ahead, before)) this.#asInteger(() => this.#wordPart());
+      else this.#wordPart();
+    }
+  }
+
+  /** Bash evaluates the operands of `[[ A -gt B ]]` as arithmetic. */
+  #isNumericOperand(ahead: string, before: string): boolean {
+    const [operand] = /^["']?\0["']?/.exec(ahead) ?? [];
+    return operand !== undefined && NUMERIC_TEST.test(`${/\s\S+\s+$/.exec(before)?.[0] ?? ''}x${/^\s+\S+\s/.exec(ahead.slice(operand.length))?.[0] ?? ''}`);
+  }
+
+  #keep(count: number): void {
+    for (const end = this.#at + count; this.#at < end; this.#at += 1) this.code[this.#at] = this.#script[this.#at] ?? '';
+  }
+
+  /** One character or quoted part outside of quotes. */
+  #wordPart(): void {
+    const character = this.#script[this.#at];
+    if (character === VALUE) this.#value('"', '"');
+    else if (character === '"') {
+      this.#at += 1;
+      this.#expanded('"');
+    } else if (character === "'") this.#singleQuoted(/^'[^']*'?/, "'");
+    else if (this.#isBash && this.#script.startsWith("$'", this.#at)) this.#singleQuoted(/^\$'(?:\\[^]|[^'\\])*'?/, "$'");
+    else this.#expansion(false);
+  }
+
+  #singleQuoted(form: RegExp, opener: string): void {
+    const [text = ''] = form.exec(this.#script.slice(this.#at, this.#end)) ?? [];
+    if (opener !== "'" && text.replaceAll('\\\\', '').includes(`\\${VALUE}`)) this.#refuse('remove the \\ before ${{');
+    this.#literal(this.#at + text.length, () => this.#value(`'"`, `"${opener}`));
+  }
+
+  #literal(end: number, onValue: () => void): void {
+    while (this.#at < Math.min(end, this.#end)) {
+      if (this.#script[this.#at] === VALUE) onValue();
+      else this.#at += 1;
+    }
+  }
+
+  /** Text in double quotes, or the body of a here-document. */
+  #expanded(closer: '' | '"'): void {
+    while (this.#at < this.#end && this.#script[this.#at] !== closer) {
+      if (this.#script[this.#at] === VALUE) this.#value('', '');
+      else this.#expansion(true);
+    }
+    this.#at += closer.length;
+  }
+
+  /** One character, or the escape or expansion that it starts. */
+  #expansion(isQuoted: boolean): void {
+    const ahead = this.#script.slice(this.#at, this.#at + 3);
+    if (ahead.startsWith(`\\${VALUE}`)) this.#refuse("a \\ before ${{ does not escape it; write \\\\ for a backslash, or ${{ '$' }}{{ for the text");
+    if (ahead.startsWith(`$${VALUE}`)) this.#refuse('a value cannot name a variable; for a dollar sign, write \\$ before ${{');
+    if (ahead.startsWith('\\') || ahead.startsWith('$$')) this.#at += 2;
+    else if (ahead === '$((') this.#arithmetic(3, '(', ')');
+    else if (ahead.startsWith('$[') && this.#isBash) this.#arithmetic(2, '[', ']');
+    else if (ahead.startsWith('$(')) {
+      this.#keep(2);
+      this.#nested(() => this.commands(')'));
+    } else if (ahead.startsWith('${')) this.#parameter(isQuoted);
+    else if (ahead.startsWith('`')) this.#backquoted();
+    else if (ahead.startsWith('$')) this.#keep(/^\$\w*/.exec(this.#script.slice(this.#at, this.#at + 80))?.[0].length ?? 1);
+    else this.#at += 1;
+  }
+
+  #backquoted(): void {
+    const [, body = ''] = /^`((?:\\[^]|[^`\\])*)/.exec(this.#script.slice(this.#at, this.#end)) ?? [];
+    const [outer, end] = [this.#end, this.#at + 1 + body.length];
+    if (body.includes(VALUE)) {
+      if (/\\[\\`$"]/.test(body)) this.#refuse('shells differ on backslashes in `…`; write $(…) instead');
+      this.#keep(1);
+      this.#end = end;
+      this.#nested(() => this.commands(''));
+    }
+    [this.#at, this.#end] = [end + 1, outer];
+  }
+
+  #parameter(isQuoted: boolean): void {
+    const [head = '', operator] = /^\$\{[#!]?(?:\w+|[@*#?$!-])?(:?[-=+?]|[#%/^,]|[:[])?/.exec(this.#script.slice(this.#at, this.#at + 100)) ?? [];
+    this.#keep(head.length);
+    if (operator === undefined && this.#script[this.#at] === VALUE) this.#refuse('a value cannot name a variable; write ${{ … }} without the outer ${ }');
+    const hasLiteralQuotes = isQuoted && /[-=+?]$/.test(operator ?? '');
+    const scan = (): void => {
+      while (this.#at < this.#end && this.#script[this.#at] !== '}') {
+        if (hasLiteralQuotes && this.#script[this.#at] === "'") this.#at += 1;
+        else if (hasLiteralQuotes && this.#script[this.#at] === VALUE) this.#value('', '');
+        else if (hasLiteralQuotes && this.#script[this.#at] !== '"') this.#expansion(true);
+        else if (this.#arithmeticDepth > 0 && this.#script[this.#at] === VALUE) this.#value('', '');
+        else this.#wordPart();
+      }
+    };
+    if (operator === ':' || operator === '[') this.#asInteger(scan);
+    else scan();
+    this.#at += 1;
+  }
+
+  #arithmetic(openerLength: number, opener: string, closer: string): void {
+    let depth = opener === '(' ? 2 : 1;
+    this.#keep(openerLength);
+    this.#asInteger(() => {
+      while (this.#at < this.#end && depth > 0) {
+        const character = this.#script[this.#at];
+        depth += Number(character === opener) - Number(character === closer);
+        if (character === VALUE) this.#value('', '');
+        else this.#expansion(true);
+      }
+    });
+  }
+
+  #asInteger(scan: () => void): void {
+    this.#arithmeticDepth += 1;
+    scan();
+    this.#arithmeticDepth -= 1;
+  }
+
+  #nested(scan: () => void): void {
+    const depth = this.#arithmeticDepth;
+    this.#arithmeticDepth = 0;
+    scan();
+    this.#arithmeticDepth = depth;
+  }
+
+  #announce(ahead: string): void {
+    const [header = '<<', dash, word = ''] = HERE_DOCUMENT.exec(ahead) ?? [];
+    if (word.includes(VALUE)) this.#refuse('the end marker of a here-document cannot be a value; write a word such as END');
+    this.#at += header.length;
+    if (word !== '') this.#documents.push({ from: this.#at - word.length, to: this.#at, stripsTabs: dash === '-' });
+  }
+
+  /** Passes the line break, and the here-documents that were announced before it. */
+  #bodies(): void {
+    const script = this.#script;
+    this.#at += 1;
+    for (const { from, to, stripsTabs } of this.#documents.splice(0)) {
+      const word = script.slice(from, to);
+      const delimiter = word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3');
+      const lines = script.slice(this.#at, this.#end).split('\n');
+      const count = lines.findIndex((line) => (stripsTabs ? line.replace(/^\t+/, '') : line) === delimiter);
+      const [outer, end] = [this.#end, count === -1 ? this.#end : lines.slice(0, count).reduce((at, line) => at + line.length + 1, this.#at)];
+      const next = end + (lines[count]?.length ?? 0);
+      this.#end = end;
+      if (word === delimiter) this.#expanded('');
+      else if (script.slice(this.#at, end).includes(VALUE)) {
+        // A quoted here-document expands nothing. It becomes an unquoted one in which all but the values is escaped.
+        const marker = `ROBONET_END_${String(from)}`;
+        this.output.fill('', from, to).fill(marker, from, from + 1);
+        this.output.fill('', end, next).fill(marker, end, Math.min(end + 1, next));
+        for (let at = this.#at; at < end; at += 1) this.output[at] = (script[at] ?? '').replace(/[\\$`]/, '\\$&');
+        this.#literal(end, () => this.#value('', ''));
+      }
+      [this.#at, this.#end] = [next + 1, outer];
+      if (next < script.length) this.code[next] = '\n';
+    }
+  }
+
+  #value(before: string, after: string, use: 'text' | 'integer' | 'comment' = this.#arithmeticDepth > 0 ? 'integer' : 'text'): void {
+    this.output[this.#at] = `${before}\${${variableName(this.uses.length)}}${after}`;
+    this.uses.push(use);
+    this.#at += 1;
+  }
+
+  #refuse(advice: string): never {
+    throw new ScriptError(advice, this.#script, this.#at);
+  }
+}
