@@ -7,7 +7,7 @@ import { joinLine, runJoins } from '#bench/joins/run.ts';
 import { runMembership } from '#bench/membership/run.ts';
 import { runStorage } from '#bench/storage/run.ts';
 import { runWire } from '#bench/wire/run.ts';
-import { runOnAll, runTaskCpu, runTransfer } from '#bench/work/comparisons.ts';
+import { runMapFiles, runOnAll, runTaskCpu, runTransfer } from '#bench/work/comparisons.ts';
 import { runDispatch } from '#bench/work/dispatch.ts';
 import { runWork } from '#bench/work/run.ts';
 import { runScatter } from '#bench/work/scatter.ts';
@@ -45,6 +45,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   config: async (options) => (await import('./config/run.ts')).run(options),
   forge: async (options) => (await import('./forge/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
+  'map-files': ({ rounds, brief }) => runMapFiles(rounds, brief),
   'run-all': ({ rounds }) => runOnAll(rounds),
   'task-cpu': ({ rounds }) => runTaskCpu(rounds),
   membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),

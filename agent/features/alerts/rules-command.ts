@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
+import { isPluginMetric } from '#agent/features/metrics/catalog.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -38,7 +39,8 @@ export async function applyRules(invocation: Invocation, context: VerbContext): 
   const [client, path, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
-  const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes);
+  const pluginMetrics = file.text.includes('robonet_plugin') ? (await client.call('plugins.metrics', {}, { signal })).filter(isPluginMetric) : [];
+  const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes, pluginMetrics);
   if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
   const { request = null, ...value } = await client.call('alerts.apply', { settings: reading.settings, dryRun }, { signal });
   print(await approved(client, { request, value }, context), output);

@@ -1,6 +1,6 @@
 /** Reads the YAML file of rules and receivers. */
 import * as z from 'zod';
-import { METRIC_NAMES, METRICS, type Unit } from '#agent/features/metrics/catalog.ts';
+import { describeMetric, METRIC_NAMES, type PluginMetric, type Unit } from '#agent/features/metrics/catalog.ts';
 import type { FileProblem } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
@@ -13,7 +13,7 @@ import { type Check, level, names, readReceiver, receiverEntry, url } from './re
 import { type AlertSettings, OPERATORS, type Rule } from './records.ts';
 import { DEFAULT_RULES } from './rules.ts';
 
-const SUFFIXES: Partial<Record<Unit, RegExp>> = { percent: /%$/, celsius: /°?C$/i, watts: /W$/i };
+const SUFFIXES: Partial<Record<Unit, RegExp>> = { percent: /%$/, celsius: /°?C$/i, watts: /W$/i, seconds: /s$/ };
 
 const duration = z.string().describe('a duration such as 30s, 5m or 4h');
 
@@ -65,6 +65,7 @@ interface Member {
 export function readRulesFile(
   source: string,
   members: readonly Member[],
+  pluginMetrics: readonly PluginMetric[] = [],
 ): { readonly settings: AlertSettings } | { readonly problems: readonly FileProblem[] } {
   if (source.trim() === '') return { problems: [{ line: 1, column: 1, text: 'the file is empty; to remove all rules and receivers, write rules: []' }] };
   const reading = readSettings(source, file);
@@ -78,7 +79,7 @@ export function readRulesFile(
   const { rules: entries, receivers, disable, repeat, heartbeat } = reading.settings;
   const rules = entries.map((entry, index) => {
     if (entries.findIndex(({ name }) => name === entry.name) < index) check(['rules', index, 'name'], problem(`there is already a rule '${entry.name}'`));
-    return readRule(entry, members, (path, result) => check(['rules', index, ...path], result));
+    return readRule(entry, members, pluginMetrics, (path, result) => check(['rules', index, ...path], result));
   });
   const ruleNames = [...DEFAULT_RULES, ...rules].map(({ name }) => name);
   const repeatMs = (repeat === undefined ? undefined : check(['repeat'], parseDuration(repeat))) ?? LIMITS.repeatMs;
@@ -102,7 +103,7 @@ export function readRulesFile(
 }
 
 /** A rule with the name of a default rule changes only the keys that it has. */
-function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[], check: Check): Rule {
+function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[], pluginMetrics: readonly PluginMetric[], check: Check): Rule {
   const base = DEFAULT_RULES.find(({ name }) => name === entry.name);
   if (base === undefined && entry.when === undefined && entry.problem === undefined)
     check(['name'], problem(`rule '${entry.name}' needs a condition, such as when: cpu > 90`));
@@ -112,7 +113,7 @@ function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[],
   return {
     name: entry.name,
     problem: code?.startsWith('RN-') === true ? code : code?.replaceAll('-', '_'),
-    when: entry.when === undefined ? base?.when : check(['when'], parseCondition(entry.when)),
+    when: entry.when === undefined ? base?.when : check(['when'], parseCondition(entry.when, pluginMetrics)),
     forMs: (entry.for === undefined ? base?.forMs : check(['for'], parseDuration(entry.for))) ?? MINUTE,
     keepMs: base?.keepMs,
     severity: entry.severity ?? base?.severity ?? 'warning',
@@ -121,13 +122,13 @@ function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[],
   };
 }
 
-export function parseCondition(text: string): Parsed<NonNullable<Rule['when']>> {
+export function parseCondition(text: string, pluginMetrics: readonly PluginMetric[] = []): Parsed<NonNullable<Rule['when']>> {
   const [, name = '', sign, typed = ''] = /^\s*([\w-]+)\s*(>=|<=|!=|==?|>|<)\s*(\S.*)$/.exec(text.trimEnd()) ?? [];
   const operator = OPERATORS.find((each) => each === sign?.replace('==', '='));
   if (operator === undefined) return problem(`'${text}' is not a condition; write METRIC > NUMBER, such as cpu > 90`);
-  const metric = oneOf('metric', name.replaceAll('-', '_'), METRIC_NAMES);
+  const metric = oneOf('metric', name.replaceAll('-', '_'), [...METRIC_NAMES, ...pluginMetrics]);
   if (metric.kind === 'problem') return metric;
-  const { unit } = METRICS[metric.value];
+  const { unit } = describeMetric(metric.value);
   const digits = typed.replaceAll(' ', '').replace(SUFFIXES[unit] ?? /\/s$/, '');
   const number = /^-?\d+(\.\d+)?$/.test(digits) ? parsed(Number(digits)) : problem(`'${typed}' is not a number; a rule has one condition`);
   const threshold = unit.startsWith('bytes') ? parseBytes(digits) : number;

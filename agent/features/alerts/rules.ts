@@ -1,5 +1,14 @@
 /** The default rules, and how long each rule's condition has held. Pure. */
-import { formatValue, METRIC_NAMES, type MetricName, METRICS, type Reading } from '#agent/features/metrics/catalog.ts';
+import {
+  describeMetric,
+  formatValue,
+  isPluginMetric,
+  isSeriesOf,
+  METRIC_NAMES,
+  type MetricName,
+  type Reading,
+  type SeriesName,
+} from '#agent/features/metrics/catalog.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
@@ -44,14 +53,15 @@ export function expandedRules(settings: AlertSettings, codes: readonly string[])
   });
 }
 
-const metricOf = ({ when }: Rule): MetricName | undefined => METRIC_NAMES.find((name) => name === when?.metric);
+const metricOf = ({ when }: Rule): SeriesName | undefined =>
+  when !== undefined && isPluginMetric(when.metric) ? when.metric : METRIC_NAMES.find((name) => name === when?.metric);
 
 export function conditionText(rule: Rule): string {
   if (rule.problem !== undefined) return `problem ${rule.problem}`;
   const metric = metricOf(rule);
   if (rule.when === undefined || metric === undefined) return 'built in';
   const { operator, threshold } = rule.when;
-  return `${metric} ${operator} ${METRICS[metric].unit.startsWith('bytes') ? formatValue(metric, threshold) : String(threshold)}`;
+  return `${metric} ${operator} ${describeMetric(metric).unit.startsWith('bytes') ? formatValue(metric, threshold) : String(threshold)}`;
 }
 
 function holds({ operator, threshold }: NonNullable<Rule['when']>, value: number): boolean {
@@ -80,11 +90,17 @@ export class ThresholdTracker {
       const metric = metricOf(rule);
       if (metric === undefined || rule.when === undefined) return [];
       const key = `${rule.name} ${conditionText(rule)}`;
-      const value = values[metric];
+      const { when } = rule;
+      // A plugin's query can have several rows, and one is enough.
+      const [series = '', value] = Object.entries(values).find(([name, each]) => isSeriesOf(name, metric) && each !== undefined && holds(when, each)) ?? [];
       let held = before?.get(key);
-      if (value !== undefined && holds(rule.when, value)) {
-        const shown = METRICS[metric].unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);
-        held = { since: held?.since ?? at, last: at, detail: `${shown} ${details[metric] ?? ''}`.trim().slice(0, 200) };
+      if (value !== undefined) {
+        const shown = describeMetric(metric).unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);
+        held = {
+          since: held?.since ?? at,
+          last: at,
+          detail: `${shown} ${(isPluginMetric(metric) ? series.slice(metric.length + 1) : details[metric]) ?? ''}`.trim().slice(0, 200),
+        };
       } else if (held === undefined || held.last - held.since < rule.forMs || at - held.last > (rule.keepMs ?? 0)) return [];
       this.#held.set(key, held);
       return [{ rule: rule.name, forMs: at - held.since, detail: held.detail }];

@@ -1,7 +1,7 @@
 /** The metrics that have a history, with their units. */
 import { formatBytes } from '#core/terminal/size.ts';
 
-export type Unit = 'percent' | 'bytes' | 'bytes/s' | 'celsius' | 'watts' | 'count' | 'flag';
+export type Unit = 'percent' | 'bytes' | 'bytes/s' | 'celsius' | 'watts' | 'seconds' | 'count' | 'flag';
 
 /** Stored samples list their values in this order, so add new metrics only at the end. */
 export const METRICS = {
@@ -29,8 +29,29 @@ export const METRICS = {
 export type MetricName = keyof typeof METRICS;
 export const METRIC_NAMES = Object.keys(METRICS) as readonly MetricName[];
 
+/** A plugin's metric. With a label, as in `robonet_plugin_water_degrees_celsius:tank`, it is one row of the query. */
+export type PluginMetric = `robonet_plugin_${string}`;
+export type SeriesName = MetricName | PluginMetric;
+
+export function isPluginMetric(name: string): name is PluginMetric {
+  return name.startsWith('robonet_plugin_');
+}
+
+/** Whether `series` is this metric, or one of its rows. */
+export function isSeriesOf(series: string, metric: string): boolean {
+  return series === metric || series.startsWith(`${metric}:`);
+}
+
+/** The name of a plugin's metric ends with its unit. */
+export function describeMetric(name: SeriesName): { readonly title: string; readonly unit: Unit } {
+  if (!isPluginMetric(name)) return METRICS[name];
+  const [metric = '', ...label] = name.slice('robonet_plugin_'.length).split(':');
+  const unit = (['percent', 'bytes', 'celsius', 'seconds'] as const).find((suffix) => metric.endsWith(`_${suffix}`)) ?? 'count';
+  return { title: [metric.replace(`_${unit}`, '').replaceAll('_', ' '), label.join(':')].join(' ').trim(), unit };
+}
+
 /** A metric that the machine has no sensor for is absent. */
-export type Values = Readonly<Partial<Record<MetricName, number>>>;
+export type Values = Readonly<Partial<Record<SeriesName, number>>>;
 
 export interface Reading {
   /** The node's wall clock. */
@@ -38,17 +59,18 @@ export interface Reading {
   readonly values: Values;
 }
 
-export function formatValue(name: MetricName, value: number | null | undefined): string {
+export function formatValue(name: SeriesName, value: number | null | undefined): string {
   if (value === undefined || value === null) return '-';
-  const short = String(Number(value.toFixed(value < 10 ? 1 : 0)));
+  const short = String(Number(value.toFixed(isPluginMetric(name) ? 2 : value < 10 ? 1 : 0)));
   const formats: Record<Unit, () => string> = {
     percent: () => `${short}%`,
     bytes: () => formatBytes(Math.round(value)),
     'bytes/s': () => `${formatBytes(Math.round(value))}/s`,
     celsius: () => `${short} °C`,
     watts: () => `${short} W`,
+    seconds: () => `${short} s`,
     count: () => short,
     flag: () => (value > 0 ? 'yes' : 'no'),
   };
-  return formats[METRICS[name].unit]();
+  return formats[describeMetric(name).unit]();
 }

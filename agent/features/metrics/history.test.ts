@@ -10,7 +10,7 @@ import { drawBars } from './chart.ts';
 import { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
-import { findGaps, toColumns } from './series.ts';
+import { findGaps, toColumns, meanOf } from './series.ts';
 
 const STEP = 10_000;
 const START = 1_800_000_000_000;
@@ -104,3 +104,12 @@ test('a damaged database is set aside, and new samples are stored', async () => 
 test('a day of history on a node that also holds two copies takes less than half of the write budget', async () => {
   expect(await measureHistoryWrites()).toBeLessThan(METRICS_LIMITS.writeBudgetBytesPerDay / 2);
 }, 60_000);
+
+test('keeps the values of plugins beside the others', () => {
+  const readings = [
+    { at: 10_000, values: { cpu: 1, 'robonet_plugin_water_degrees_celsius:tank': -4.5 } },
+    { at: 20_000, values: { cpu: 2 } },
+  ];
+  expect(unpackRows(packRows(readings))).toEqual(readings);
+  expect(meanOf(readings)).toEqual({ cpu: 1.5, 'robonet_plugin_water_degrees_celsius:tank': -4.5 });
+});

@@ -18,6 +18,8 @@ export const METRICS_LIMITS = {
   pendingRowsMax: 4_000,
   /** Samples in one message. */
   rowsPerMessage: 400,
+  /** Values of plugins that each sample keeps, the first by name. Alert rules see all. */
+  pluginSeriesMax: 24,
   /** Longer periods are drawn from the means. */
   detailedQueryMsMax: 12 * HOUR,
   /** Current values are requested again when they are older than this. */

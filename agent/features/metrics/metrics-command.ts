@@ -9,7 +9,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { pad, printable, renderTable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
-import { formatValue, METRIC_NAMES, type MetricName, METRICS } from './catalog.ts';
+import { describeMetric, formatValue, isPluginMetric, isSeriesOf, METRIC_NAMES, type SeriesName } from './catalog.ts';
 import { drawBars, NO_DATA } from './chart.ts';
 import type { History } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
@@ -35,7 +35,8 @@ export async function showMetrics(invocation: Invocation, context: VerbContext):
   const chosen = invocation.texts('metric').map(metricNamed);
   const points = output.json ? 360 : Math.min(360, Math.max(20, output.columns - MARGIN));
   const history = await client.call('metrics.history', { node, sinceMs, points }, { signal });
-  const names = (chosen.length > 0 ? chosen : METRIC_NAMES).filter((name) => name in history.series);
+  const known = [...METRIC_NAMES.filter((name) => name in history.series), ...Object.keys(history.series).filter(isPluginMetric)];
+  const names = chosen.length > 0 ? chosen.flatMap((metric) => known.filter((name) => isSeriesOf(name, metric))) : known;
   output.document('metrics', { ...history, series: Object.fromEntries(names.map((name) => [name, history.series[name]])) });
   const heading = `${printable(history.name)}, last ${formatDuration(sinceMs)}`;
   if (names.length === 0) {
@@ -49,33 +50,37 @@ export async function showMetrics(invocation: Invocation, context: VerbContext):
   return undefined;
 }
 
-function metricNamed(text: string): MetricName {
+function metricNamed(text: string): SeriesName {
+  if (isPluginMetric(text)) return text;
   const name = METRIC_NAMES.find((each) => each === text.toLowerCase().replaceAll('-', '_'));
-  if (name === undefined) throw new Fault('RN-CLI-001', `there is no metric '${text}'`, { next: `Use one of ${METRIC_NAMES.join(', ')}.` });
+  if (name === undefined)
+    throw new Fault('RN-CLI-001', `there is no metric '${text}'`, {
+      next: `Use one of ${METRIC_NAMES.join(', ')}, or a plugin's metric as \`robonet metrics\` lists it.`,
+    });
   return name;
 }
 
-function seriesOf({ series }: History, name: MetricName): { values: readonly (number | null)[]; last: number | undefined; max: number; top: number } {
+function seriesOf({ series }: History, name: SeriesName): { values: readonly (number | null)[]; last: number | undefined; max: number; top: number } {
   const values = series[name] ?? [];
   const known = values.filter((value) => value !== null);
   const max = Math.max(...known);
-  return { values, last: known.at(-1), max, top: METRICS[name].unit === 'percent' ? Math.max(100, max) : max };
+  return { values, last: known.at(-1), max, top: describeMetric(name).unit === 'percent' ? Math.max(100, max) : max };
 }
 
-function overview(history: History, names: readonly MetricName[], output: Output): readonly string[] {
+function overview(history: History, names: readonly SeriesName[], output: Output): readonly string[] {
   const rows = names.map((name) => {
     const { values, last, max, top } = seriesOf(history, name);
-    return [name, ...drawBars(values, top, 1), formatValue(name, last), formatValue(name, max)];
+    return [printable(name), ...drawBars(values, top, 1), formatValue(name, last), formatValue(name, max)];
   });
   const columns = [{ heading: 'METRIC' }, { heading: 'HISTORY' }, { heading: 'LAST', align: 'right' }, { heading: 'MAX', align: 'right' }] as const;
   return renderTable(columns, rows, output.palette.dim);
 }
 
-function largeChart(history: History, name: MetricName): readonly string[] {
+function largeChart(history: History, name: SeriesName): readonly string[] {
   const { values, last, max } = seriesOf(history, name);
   const labelOf = (line: number): string => (line === 0 ? formatValue(name, max) : line === CHART_LINES - 1 ? formatValue(name, 0) : '');
   return [
-    `${METRICS[name].title}: last ${formatValue(name, last)}`,
+    `${printable(describeMetric(name).title)}: last ${formatValue(name, last)}`,
     ...drawBars(values, max, CHART_LINES).map((bars, line) => `${pad(labelOf(line), 12, 'right')} │${bars}`),
     `${' '.repeat(14)}${pad(formatTimestamp(history.times[0] ?? 0), values.length - 4)} now`,
     '',

@@ -1,7 +1,7 @@
 /** Samples this node on a timer, computes the five-minute means, and passes both to the store and the holders. */
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { Reading } from './catalog.ts';
+import { isPluginMetric, type Reading } from './catalog.ts';
 import { detailsOf, type Snapshot, valuesBetween } from './collector.ts';
 import type { MetricsInterface } from './contract.ts';
 import type { Copies } from './copies.ts';
@@ -63,8 +63,10 @@ export class Recorder {
     const reading = { at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs), values: valuesBetween(this.previous, snapshot) };
     this.transfers = countTransfer(this.transfers, this.previous, snapshot);
     this.previous = snapshot;
+    const plugins = pluginValuesOf(snapshot);
     const details = detailsOf(snapshot);
-    for (const listener of this.listeners) listener(reading, details);
+    for (const listener of this.listeners) listener({ ...reading, values: { ...reading.values, ...Object.fromEntries(plugins) } }, details);
+    reading.values = { ...reading.values, ...Object.fromEntries(plugins.slice(0, LIMITS.pluginSeriesMax)) };
     await this.#record(LIMITS.sampleMs, reading);
 
     const periodStart = floorTo((this.#period[0] ?? reading).at, LIMITS.rollupMs);
@@ -81,4 +83,20 @@ export class Recorder {
     await this.#store.add({ node: this.#platform.members.self().aid, stepMs }, [reading]);
     this.#copies.send(stepMs, reading);
   }
+}
+
+function pluginValuesOf({ samples }: Snapshot): readonly (readonly [string, number])[] {
+  return samples
+    .filter(({ name, value }) => isPluginMetric(name) && Number.isFinite(value))
+    .map(
+      ({ name, value, labels: { plugin: _plugin, ...row } = {} }) =>
+        [
+          [name, ...Object.values(row)]
+            .join(':')
+            .replaceAll(/\p{Cc}/gu, ' ')
+            .slice(0, 160),
+          value,
+        ] as const,
+    )
+    .sort(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -1,5 +1,5 @@
 /** Pure functions over samples: means, chart columns and gaps. */
-import { METRIC_NAMES, type MetricName, type Reading, type Values } from './catalog.ts';
+import { isPluginMetric, METRIC_NAMES, type PluginMetric, type Reading, type SeriesName, type Values } from './catalog.ts';
 import type { History } from './contract.ts';
 
 /** A late timer skips a sample or two; that is no outage. */
@@ -7,9 +7,13 @@ const GAP_STEPS = 3;
 
 export const floorTo = (at: number, stepMs: number): number => Math.floor(at / stepMs) * stepMs;
 
+export function pluginMetricsIn(readings: readonly Reading[]): readonly PluginMetric[] {
+  return [...new Set(readings.flatMap(({ values }) => Object.keys(values).filter(isPluginMetric)))].sort();
+}
+
 export function meanOf(readings: readonly Reading[]): Values {
-  const means: Partial<Record<MetricName, number>> = {};
-  for (const name of METRIC_NAMES) {
+  const means: Partial<Record<SeriesName, number>> = {};
+  for (const name of [...METRIC_NAMES, ...pluginMetricsIn(readings)]) {
     const known = readings.flatMap(({ values }) => values[name] ?? []);
     if (known.length > 0) means[name] = known.reduce((sum, value) => sum + value, 0) / known.length;
   }
@@ -31,7 +35,7 @@ export function toColumns(readings: readonly Reading[], { from, to, sampleMs }: 
   const times = Array.from({ length: count }, (_, index) => last - (count - 1 - index) * stepMs);
   const steps = Map.groupBy(readings, ({ at }) => floorTo(at, stepMs));
   const means = times.map((at) => meanOf(steps.get(at) ?? []));
-  const present = METRIC_NAMES.filter((name) => means.some((values) => name in values));
+  const present = [...METRIC_NAMES, ...pluginMetricsIn(readings)].filter((name) => means.some((values) => name in values));
   const rounded = (value: number | undefined): number | null => (value === undefined ? null : Math.round(value * 100) / 100);
   return { stepMs, times, series: Object.fromEntries(present.map((name) => [name, means.map((values) => rounded(values[name]))])) };
 }

@@ -24,6 +24,13 @@ export const contract = {
       output: z.array(pluginView),
     },
     'plugins.manifests': { summary: 'The manifests of installed plugins.', role: 'viewer', risk: 'read', input: nothing, output: z.array(manifestSchema) },
+    'plugins.metrics': {
+      summary: 'The names of the metrics that installed plugins declare.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(z.string()),
+    },
     'plugins.stage': {
       summary: 'Have the nodes check a package: the request body, or the installed plugin `name`.',
       role: 'admin',

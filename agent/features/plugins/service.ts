@@ -14,6 +14,7 @@ import { Registry } from './registry.ts';
 import { Reports } from './reports.ts';
 import { Launcher } from './runtime/launcher.ts';
 import { LocalPlugins } from './runtime/local-plugins.ts';
+import { metricNamesOf } from './runtime/rows.ts';
 import type { Parts } from './runtime/supervisor.ts';
 
 export async function start(platform: Platform): Promise<Service<'plugins'>> {
@@ -46,6 +47,7 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
           .map(({ key }) => ({ what: `plugin ${key}`, ends: true, next: `robonet plugin resume ${key}` })),
       'plugins.list': ({ name }) => reports.list(name),
       'plugins.manifests': manifests,
+      'plugins.metrics': () => manifests().flatMap(metricNamesOf),
       'plugins.stage': (input, { body }) => registry.stage(input, body),
       'plugins.install': (input, { principal }) => registry.install(input, principal),
       'plugins.rollback': (input) => registry.rollback(input),

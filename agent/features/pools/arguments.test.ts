@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -9,6 +10,19 @@ test('placeholders work as in GNU parallel', () => {
     'x dir.d/a.b.jpg dir.d/a.b a.b.jpg dir.d --out=a.b.png {a}',
   );
   expect(commandFor(['x', '{.}', '{//}'], 'plain')).toEqual(['x', 'plain', '.']);
+});
+
+test('replacement strings give what the real GNU parallel gives', () => {
+  const path = fc.array(fc.constantFrom('a', 'b c', '.', '..', '/', '.jpg', 'é'), { minLength: 1, maxLength: 6 }).map((parts) => parts.join(''));
+  const items = fc.sample(path, { seed: 1, numRuns: 150 });
+  const word = '<{}|{.}|{/}|{//}|{/.}|{a}>';
+  const theirs = execFileSync('parallel', ['--will-cite', '--plain', '-kXqj1', 'printf', '%s\\n', word], { input: items.join('\n'), encoding: 'utf8' });
+  expect(items.flatMap((item) => commandFor([word], item))).toEqual(theirs.trimEnd().split('\n'));
+});
+
+test('the other replacement strings of GNU parallel are refused', () => {
+  for (const word of ['{#}', 'out-{%}', '{1}', '{2/.}.png', '{= s/a/b/ =}']) expect(() => checkTemplate(['x', word]), word).toThrow('not supported');
+  for (const word of ['${1}', '[0-9]{3}', '{print $1}']) expect(() => checkTemplate(['x', word]), word).not.toThrow();
 });
 
 test('any item arrives unchanged, as one argument', () => {

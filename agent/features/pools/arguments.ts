@@ -4,25 +4,43 @@ import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 
 const PLACEHOLDER = /\{(\.|\/|\/\/|\/\.)?\}/g;
+/** `${1}` belongs to a shell, and `[0-9]{3}` to a regular expression. */
+const UNSUPPORTED = /(?<!\$)(?:\{[#%]\}|\{-?\d*=.*=\}|(?<![\])]|\\\w|^\.|[^\w}]\.)\{-?\d+(?:\.|\/|\/\/|\/\.)?\})/;
 const SHELL = /(?:^|\/)(?:sh|ash|bash|dash|ksh|zsh|fish)$/;
 
 const hasPlaceholder = (word: string): boolean => word.search(PLACEHOLDER) !== -1;
-const withoutExtension = (path: string): string => path.slice(0, path.length - posix.extname(path).length);
+const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '');
 const withPlaceholder = (command: readonly string[]): readonly string[] => (command.some(hasPlaceholder) ? command : [...command, '{}']);
 
-/** Replaces `{}`, `{.}`, `{/}`, `{//}` and `{/.}` as GNU parallel does. Without any of them the item is the last argument. */
-export function commandFor(template: readonly string[], item: string): readonly string[] {
+/** Replaces `{}`, `{.}`, `{/}`, `{//}` and `{/.}` as GNU parallel does. */
+export function expand(word: string, item: string): string {
+  const name = item.slice(item.lastIndexOf('/') + 1);
   const parts: Readonly<Record<string, string>> = {
     '.': withoutExtension(item),
-    '/': posix.basename(item),
-    '//': posix.dirname(item),
-    '/.': withoutExtension(posix.basename(item)),
+    '/': name,
+    '//': posix.dirname(item).replace(/(?<=.)\/+$/, ''),
+    '/.': withoutExtension(name),
   };
-  return withPlaceholder(template).map((word) => word.replaceAll(PLACEHOLDER, (_, part?: string) => parts[part ?? ''] ?? item));
+  return word.replaceAll(PLACEHOLDER, (_, part?: string) => parts[part ?? ''] ?? item);
+}
+
+/** Without a replacement string, the item is the last argument. */
+export function commandFor(template: readonly string[], item: string): readonly string[] {
+  return withPlaceholder(template).map((word) => expand(word, item));
+}
+
+/** Refuses what GNU parallel would replace and this does not. */
+export function checkReplacements(words: readonly string[]): void {
+  const [found] = words.flatMap((word) => UNSUPPORTED.exec(word) ?? []);
+  if (found !== undefined)
+    throw new Fault(errors['RN-POOL-002'], `the replacement string ${found} of GNU parallel is not supported`, {
+      next: 'Use {}, {.}, {/}, {//} or {/.}. In `map`, $ROBONET_JOB_ID is the number of the line. To pass the text itself, put it in a script and send that with --file.',
+    });
 }
 
 /** Refuses a command that would run the item as a program or as shell text. */
 export function checkTemplate(template: readonly string[]): void {
+  checkReplacements(template);
   const command = withPlaceholder(template);
   const next = `Pass it as an argument: -- sh -c 'wc -l "$1" | sort' sh {}`;
   if (hasPlaceholder(command[0] ?? ''))

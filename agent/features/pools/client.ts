@@ -50,7 +50,14 @@ export class PoolClient {
       this.#batches.set(key, batch);
     }
     for (const job of jobs) batch.jobs.push(job);
-    await abortable(batch.committed, signal);
+    try {
+      await abortable(batch.committed, signal);
+    } catch (error) {
+      if (!isFault(error, 'RN-POOL-002') || batch.jobs.length === jobs.length) throw error;
+      // The refused job may be another caller's.
+      const header = validate(submission, { pool, owner, options: { priority, retries, timeoutMs }, jobs: [] });
+      for (const part of batchesOf(jobs, ([id, input]) => id.length + input.length)) await this.#link.call('pools.add-jobs', { ...header, jobs: part });
+    }
   }
 
   async wait(pool: string, id: string, signal?: AbortSignal): Promise<JobView> {

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
@@ -38,7 +38,56 @@ test('a command gets each input as one argument, and results come in input order
   expect((await attic.robonet(['pool', 'retry', 'echo', '--dry-run'])).out).toBe('would retry 1 job\n');
   expect(documentsOf(await attic.robonet(['pool', 'status', 'echo', '--json']))[0].pools).toMatchObject([{ jobs: { succeeded: 3, failed: 1 } }]);
   expect((await attic.robonet(['pool', 'status', 'ecko'])).err).toContain('did you mean echo?');
+  pipeIn('a b\n\nother\n');
+  expect(await attic.robonet(['pool', 'submit', 'echo', '--id', 'x'])).toMatchObject({ code: 65, err: expect.stringContaining('job x-3 with other input') });
+  pipeIn('a b\nnew\n');
+  expect((await attic.robonet(['pool', 'submit', 'echo', '--id', 'x'])).out).toContain('submitted 1 job to pool echo, and skipped 1 duplicate');
   expect((await worker.stop()).code).toBe(0);
+});
+
+test('map sends each file, returns the results of successes, and resumes', async () => {
+  const folder = join(mesh.folder, 'my photos');
+  mkdirSync(folder);
+  const items = ['a', 'b', 'bad', 'gone'].map((name) => join(folder, `${name}.txt`));
+  for (const [index, text] of ['one', 'two', 'bad'].entries()) writeFileSync(items[index]!, text);
+  const script = 'tr a-z A-Z < "$1" > "$2"; ! grep -q bad "$1" && echo "$ROBONET_JOB_ID"';
+  const map = () => {
+    pipeIn(items.join('\n'));
+    return attic.robonet([
+      'map',
+      '--resume',
+      join(folder, 'done'),
+      '--transferfile',
+      '{}',
+      '--return',
+      '{.}.out',
+      '--',
+      'sh',
+      '-c',
+      script,
+      'sh',
+      '{}',
+      '{.}.out',
+    ]);
+  };
+  expect(await map()).toMatchObject({ code: 2, out: '1\n2\n', err: expect.stringContaining('gone.txt cannot be sent') });
+  expect([readFileSync(join(folder, 'b.out'), 'utf8'), existsSync(join(folder, 'bad.out'))]).toEqual(['TWO', false]);
+  for (const item of items) writeFileSync(item, 'new');
+  rmSync(join(folder, 'b.out'));
+  expect(await map()).toMatchObject({ code: 0, out: '1\n2\n3\n4\n' });
+  expect(['a', 'b', 'bad'].map((name) => readFileSync(join(folder, `${name}.out`), 'utf8'))).toEqual(['ONE', 'NEW', 'NEW']);
+});
+
+test('deployed workers get approved secrets, which their results do not show', async () => {
+  writeFileSync(join(mesh.folder, 'token'), 'quince');
+  await attic.robonet(['secret', 'set', 'token', '--on', 'shed', '--file', join(mesh.folder, 'token')]);
+  const started = await attic.robonet(['worker', 'start', 'keyed', '--on', 'shed', '--secret', 'T=token', '--yes', '--', 'sh', '-c', 'echo ${#T} $T', 'sh']);
+  expect(started.code, started.err).toBe(0);
+  expect((await attic.robonet(['pool', 'submit', 'keyed', 'x', '--wait'])).out).toBe('6 ******\n');
+  const record = () => readFileSync(join(shed.platform('pools').directory, 'worker-grants.json'), 'utf8');
+  expect(record()).toContain('keyed');
+  await attic.robonet(['worker', 'stop', 'keyed']);
+  await eventually(() => expect(record()).not.toContain('keyed'));
 });
 
 test('a long-lived worker survives a poison job, which is parked while the jobs beside it succeed', async () => {

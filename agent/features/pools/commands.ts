@@ -1,6 +1,7 @@
 /** The commands of pools, `map`, semaphores and barriers. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, noSuitableNode, parseCount } from '#agent/cli/options.ts';
+import { grantOptions } from '#agent/cli/workload-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -42,6 +43,10 @@ const map: VerbSpec = {
   options: [
     { flags: '-j, --jobs <number>', text: 'commands at once on each node (default: its cores)', parse: parseCount },
     { flags: '--resume <file>', text: 'record finished items here, and do not run them again' },
+    { flags: '--transferfile <path>', text: 'send this file with each item, such as {} (repeatable)', repeatable: true },
+    { flags: '--return <path>', text: 'bring this file or folder back, such as {.}.png (repeatable)', repeatable: true },
+    { flags: '--trc <path>', text: 'short for --transferfile {} --return PATH', repeatable: true },
+    { flags: '--cleanup', text: "accepted as in GNU parallel; a command's folder is always removed" },
     { flags: '-0, --null', text: 'items end with a zero byte, as from `find -print0`' },
     { flags: '--retries <number>', text: 'further attempts after a non-zero exit code', parse: parseRetries, default: 0 },
     timeoutOption,
@@ -50,6 +55,7 @@ const map: VerbSpec = {
   ],
   examples: [
     ['seq 1000 1100 | robonet map -- factor {}', 'use every core of the mesh'],
+    ["find photos -name '*.jpg' | robonet map --transferfile {} --return {.}.png -- convert {} {.}.png", 'send each file, and bring its result back'],
     ['robonet map --resume done.jsonl --file check.sh -- sh check.sh {} < hosts.txt', 'send a script; repeat it after an interruption'],
   ],
   exits: [...jobExits, noSuitableNode, noQuorum],
@@ -76,6 +82,7 @@ const worker: VerbSpec = {
         { flags: '--all', text: 'on every node, also those that join later', conflicts: ['on'] },
         ...placementOptions,
         dryRunOption,
+        ...grantOptions,
       ],
       examples: [
         ['robonet worker start primes --all -- factor {}', 'one worker on every node'],
@@ -110,7 +117,10 @@ const pool: VerbSpec = {
       arguments: [poolArgument, { form: '[input...]', text: 'one job each, at most 16 KiB; if omitted, one for each line of standard input' }],
       options: [
         { flags: '--wait', text: 'print the results in input order; it submits a few thousand jobs ahead' },
-        { flags: '--id <id>', text: 'makes it safe to repeat: the id of a single argument, or else the prefix of ID-1, ID-2, …' },
+        {
+          flags: '--id <id>',
+          text: 'makes it safe to repeat: the id of a single argument, or else the prefix of ID-1, ID-2, …; an id with other input is refused',
+        },
         { flags: '--json-input', text: 'read each input as JSON instead of text' },
         { flags: '--priority <level>', text: 'which jobs go first (default: normal)', choices: PRIORITIES },
         { flags: '--retries <number>', text: 'further attempts after an error', parse: parseRetries, default: LIMITS.retriesDefault },

@@ -1,5 +1,6 @@
 /** What the pools feature offers to clients and other features. */
 import * as z from 'zod';
+import { privileges } from '#agent/features/tasks/order.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
@@ -8,7 +9,10 @@ import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { concurrency, coordinatorMessage, hello, jobId, type JobOptions, jobOptions, jobStatus, name, submission, workerMessage } from './messages.ts';
 
-export const jobRequest = z.strictObject({ id: jobId.describe('a pool ignores an id that it already has'), input: z.unknown().optional() });
+export const jobRequest = z.strictObject({
+  id: jobId.describe('a pool ignores an id that it already has, and refuses it with other input'),
+  input: z.unknown().optional(),
+});
 export type JobRequest = z.infer<typeof jobRequest>;
 
 export const jobView = jobStatus.extend({
@@ -69,8 +73,12 @@ export const deployment = z.object({
     .array(z.object({ name: word.regex(/^(?!\.\.?$)[^/]{1,200}$/), base64: z.base64(), isExecutable: z.boolean() }))
     .readonly()
     .default([]),
+  grantToken: z.string().max(64).optional().describe('set if the operation `pools.grant` has approved this deployment on its nodes'),
 });
 export type Deployment = Readonly<z.infer<typeof deployment>>;
+
+export const workerGrant = privileges.extend({ pool: name, command: z.string().max(300), digest: z.string().length(64) });
+export type WorkerGrant = z.infer<typeof workerGrant>;
 
 const workerView = z.object({
   name: z.string(),
@@ -107,8 +115,19 @@ const drained = z.object({ workers: z.array(z.string()) });
 const jobQuery = z.object({ pool: name, ids: z.array(jobId).max(1_000).optional(), state: z.enum(JOB_STATES).optional() });
 const poolQuery = z.object({ pool: name.optional() });
 const placed = z.object({ nodes: z.array(z.string()) });
+const comparison = z.object({
+  pool: name,
+  jobs: z
+    .array(z.tuple([jobId, z.string().max(64)]))
+    .max(1_000)
+    .describe('ids with the digests of their inputs'),
+});
+const compared = z.object({ same: z.int(), changed: z.array(z.string()) });
 
 export const contract = {
+  operations: {
+    'pools.grant': { summary: 'Let the workers of one deployment run with more than the sandbox allows.', risk: 'policy', input: workerGrant },
+  },
   api: {
     'pools.dependants': dependantsMethod,
     'pools.submit': {
@@ -117,6 +136,13 @@ export const contract = {
       risk: 'write',
       input: z.strictObject({ pool: ownName, jobs: z.array(jobRequest), ...jobOptions.shape }),
       output: z.null(),
+    },
+    'pools.compare': {
+      summary: 'Which of these ids a pool has, with the same input or another.',
+      role: 'user',
+      risk: 'read',
+      input: comparison,
+      output: compared,
     },
     'pools.run': {
       summary: 'Submit the jobs in the body, one `{id, input}` a line, and stream batches of their results.',
@@ -188,6 +214,7 @@ export const contract = {
   },
   rpc: {
     'pools.add-jobs': { summary: 'Add jobs at the coordinator.', access: 'work', activity: 'tasks', input: submission, output: z.null() },
+    'pools.compare-jobs': { summary: 'Compare jobs at the coordinator.', access: 'read', input: comparison, output: compared },
     'pools.cancel-jobs': { summary: 'Cancel jobs at the coordinator.', access: 'work', input: selection, output: changed },
     'pools.retry-jobs': { summary: 'Queue jobs again at the coordinator.', access: 'work', input: selection, output: changed },
     'pools.drain-workers': { summary: 'Drain workers at the coordinator.', access: 'work', input: drain, output: drained },

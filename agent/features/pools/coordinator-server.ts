@@ -46,6 +46,7 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
     local: () => active,
     rpc: {
       'pools.add-jobs': (submission) => current().submit(submission),
+      'pools.compare-jobs': ({ pool, jobs }) => current().compare(pool, jobs),
       'pools.cancel-jobs': (selection) => current().cancel(selection),
       'pools.retry-jobs': (selection) => current().retry(selection),
       'pools.drain-workers': ({ pool, worker, dryRun }) => ({ workers: current().drain(pool, worker, dryRun) }),

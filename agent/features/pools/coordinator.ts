@@ -8,8 +8,8 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import type { PoolView } from './contract.ts';
-import { errors } from './errors.ts';
-import { bytesOf, type Job, jobKey, splitKey } from './job.ts';
+import { errors, reusedIdFault } from './errors.ts';
+import { bytesOf, hasOtherInput, inputDigestOf, type Job, jobKey, splitKey } from './job.ts';
 import { Journal } from './journal.ts';
 import type { JobState } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
@@ -110,10 +110,25 @@ export class Coordinator {
     jobs,
   }: Readonly<Omit<Submission, 'jobs'>> & { readonly jobs: readonly (readonly [string, string])[] }): Promise<null> {
     const pool = this.#open(name);
+    const [reused] = this.compare(
+      name,
+      jobs.flatMap(([id, input]) => (pool.jobs.has(id) ? [[id, inputDigestOf(input)] as const] : [])),
+    ).changed;
+    if (reused !== undefined) throw reusedIdFault(name, reused);
     this.#requireRoom(jobs.flatMap(([id, input]) => (pool.jobs.has(id) ? [] : bytesOf({ id, input }))));
     for (const [id, input] of jobs) pool.add({ id, input, owner, options });
     await this.#journal.committed();
     return null;
+  }
+
+  /** Of the jobs that the pool has, how many have these inputs, and which have others. */
+  compare(name: string, jobs: readonly (readonly [id: string, digest: string])[]): { same: number; changed: string[] } {
+    const known = jobs.flatMap(([id, digest]) => {
+      const job = this.#pools.get(name)?.jobs.get(id);
+      return job === undefined ? [] : { id, isChanged: hasOtherInput(job.record, digest) };
+    });
+    const changed = known.filter(({ isChanged }) => isChanged).map(({ id }) => id);
+    return { same: known.length - changed.length, changed };
   }
 
   async cancel(selection: Selection): Promise<{ readonly count: number }> {

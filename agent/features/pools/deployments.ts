@@ -18,6 +18,7 @@ import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { LineExecutor } from './line-executor.ts';
 import { launchInSandbox } from './processes.ts';
 import { deploymentsIn, isTemporary, subjectOf } from './records.ts';
+import { WorkerGrants } from './worker-grants.ts';
 import { type Connect, Worker } from './worker.ts';
 
 /** A node's capabilities and drain state change without an event. */
@@ -37,6 +38,7 @@ interface Deployed {
 }
 
 export class Deployments {
+  readonly grants: WorkerGrants;
   readonly #platform: Platform;
   readonly #connect: Connect;
   /** By pool. A worker that an operator has drained stays listed, so that it does not start again. */
@@ -45,6 +47,7 @@ export class Deployments {
   constructor(platform: Platform, connect: Connect) {
     this.#platform = platform;
     this.#connect = connect;
+    this.grants = new WorkerGrants(platform);
     const unsubscribe = deploymentsIn(platform.store).onChange('', () => this.#reconcile());
     platform.health.every('starting the workers of pools', CHECK_MS, () => this.#reconcile());
     platform.signal.addEventListener('abort', unsubscribe);
@@ -86,15 +89,25 @@ export class Deployments {
         const next = `Start them again with \`robonet worker start ${pool}\`, or run \`robonet worker stop ${pool}\`.`;
         return ended === null
           ? []
-          : [{ code: 'POOL_WORKERS_SUSPENDED', severity: 'warning', scope: 'mesh', subject: pool, text: `the workers of pool ${pool} do not run: ${ended}`, next }];
+          : [
+              {
+                code: 'POOL_WORKERS_SUSPENDED',
+                severity: 'warning',
+                scope: 'mesh',
+                subject: pool,
+                text: `the workers of pool ${pool} do not run: ${ended}`,
+                next,
+              },
+            ];
       });
   }
 
   #reconcile(): void {
     const { store, members, authority, health } = this.#platform;
-    const wanted = deploymentsIn(store)
-      .local.list('')
-      .entries.filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
+    const { entries } = deploymentsIn(store).local.list('');
+    void health.loop('recording the grants of workers').run(() => this.grants.reconcile(new Map(entries.map(({ key, value }) => [key, value]))));
+    const wanted = entries
+      .filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
       .filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null);
     for (const [pool, { revision, draining, stopping }] of this.#deployed) {
       if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
@@ -118,7 +131,7 @@ export class Deployments {
   async #run(pool: string, deployment: Deployment, { draining, stopping }: Deployed): Promise<void> {
     const { log, signal, workloads } = this.#platform;
     const { command, jsonLines, concurrency = jsonLines ? 1 : Math.min(LIMITS.concurrencyMax, availableParallelism()) } = deployment;
-    const launch = launchInSandbox(await workloads.launcher(), pool, deployment);
+    const launch = launchInSandbox(await workloads.launcher(), pool, deployment, await this.grants.accessFor(pool, deployment));
     const executor = jsonLines
       ? new LineExecutor(launch, command, {
           stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is not a valid reply: ${printable(line.slice(0, 200))}`),

@@ -8,7 +8,11 @@ const names = z.array(z.string());
 
 export const documents = {
   'pool-job': documentOf('pool-job', jobView.shape).describe('`map`, `pool jobs` and `pool submit --wait`, one line for each job'),
-  'pool-submitted': documentOf('pool-submitted', { pool, ids: names }).describe('`pool submit`'),
+  'pool-submitted': documentOf('pool-submitted', {
+    pool,
+    ids: names,
+    duplicates: z.int().nullable().describe('ids that the pool had already; null if its coordinator is too old to say'),
+  }).describe('`pool submit`'),
   'pool-status': documentOf('pool-status', poolList.shape).describe('`pool status`'),
   'pool-changed': documentOf('pool-changed', { pool, count: z.int() }).describe('`pool retry`, `pool cancel`'),
   'pool-drained': documentOf('pool-drained', { pool, workers: names }).describe('`pool drain`'),

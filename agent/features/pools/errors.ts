@@ -1,5 +1,5 @@
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { defineErrors } from '#core/errors/fault.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-POOL-001': {
@@ -51,3 +51,10 @@ export const errors = defineErrors({
     exit: EXIT.tryAgain,
   },
 });
+
+export function reusedIdFault(pool: string, id: string, effect = 'The job with this id was not submitted.'): Fault {
+  return new Fault(errors['RN-POOL-002'], `pool ${pool} already has a job ${id} with other input`, {
+    effect,
+    next: 'Use a new id, such as one with the date.',
+  });
+}

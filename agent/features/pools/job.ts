@@ -1,4 +1,5 @@
 /** A job in the coordinator's memory, and its record in the journal. */
+import { hash } from 'node:crypto';
 import * as z from 'zod';
 import type { Priority, Ticket } from '#mesh/queue/job.ts';
 import type { JobState } from './job-states.ts';
@@ -16,6 +17,8 @@ export const jobRecord = z.object({
   /** Rises with every return to the queue. A lease is valid only for the current value. */
   attempt: z.number(),
   input: z.string().optional(),
+  /** Replaces the input once that is dropped. Absent if an earlier release dropped it. */
+  inputDigest: z.string().optional(),
   errors: z.number().optional(),
   crashes: z.number().optional(),
   failures: z.array(failure).optional(),
@@ -71,6 +74,15 @@ export class Job {
 export function bytesOf({ id, input = '', output = '', stderr = '', failures = [] }: Partial<JobRecord> & { readonly id: string }): number {
   const evidence = failures.reduce((sum, { worker, reason }) => sum + LIMITS.jobOverheadBytes + worker.length + Buffer.byteLength(reason), 0);
   return LIMITS.jobOverheadBytes + Buffer.byteLength(id) + Buffer.byteLength(input) + Buffer.byteLength(output) + Buffer.byteLength(stderr) + evidence;
+}
+
+export function inputDigestOf(input: string): string {
+  return hash('sha256', input, 'base64url').slice(0, 8);
+}
+
+/** False if it has the same input, or if that is no longer known. */
+export function hasOtherInput({ input, inputDigest }: JobRecord, digest: string): boolean {
+  return (input === undefined ? (inputDigest ?? digest) : inputDigestOf(input)) !== digest;
 }
 
 /** Names a job across pools. A pool's name has no slash. */

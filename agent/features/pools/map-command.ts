@@ -1,10 +1,19 @@
 /** `robonet map`. */
+import { existsSync } from 'node:fs';
+import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
+import { filesAt } from '#agent/features/tasks/task-input.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { checkTemplate, commandFor } from './arguments.ts';
+import { checkReplacements, checkTemplate, commandFor, expand } from './arguments.ts';
 import { CALL_MS_MAX, deploymentOf, inputLines, requirePipedInput } from './command-input.ts';
+import type { Deployment, JobView } from './contract.ts';
+import { errors } from './errors.ts';
+import { type FileJob, remoteCommand } from './file-job.ts';
+import { mapFiles, type Slots } from './file-map.ts';
 import { countOf, exitCodeOf } from './job-text.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { type Item, runInOrder } from './ordered-run.ts';
@@ -20,28 +29,40 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   requirePipedInput('seq 10 | robonet map -- factor {}');
   const workers = await deploymentOf(invocation, command, invocation.number('jobs'));
   const path = invocation.text('resume');
-  const resume = path === undefined ? undefined : new ResumeFile(path, command);
+  const job = await fileJobOf(invocation, workers);
+  const fileWords = [...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]), ...(job?.returns ?? []).flatMap((file) => ['--return', file])];
+  const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command]);
+  const savedResult = (item: string): JobView | undefined =>
+    (job?.returns ?? []).every((file) => existsSync(expand(file, item))) ? resume?.take(item) : undefined;
   async function* items(): AsyncGenerator<readonly Item[]> {
     for await (const lines of inputLines(invocation.flag('null') ? '\0' : undefined))
-      yield lines.map(({ number, text }) => ({ id: String(number), input: text, result: resume?.take(text) }));
+      yield lines.map(({ number, text }) => ({ id: String(number), input: text, result: savedResult(text) }));
   }
 
   if (invocation.flag('dryRun')) {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
     const left: string[] = [];
     for await (const batch of items()) for (const { input, result } of batch) if (result === undefined) left.push(input as string);
-    const previews = left.slice(0, PREVIEWS_MAX).map((item) => `run ${commandFor(command, item).map(quote).join(' ')}`);
+    const previews = left.slice(0, PREVIEWS_MAX).map((item) => {
+      const files = (verb: string, paths: readonly string[] = []): string[] => paths.map((file) => `${verb} ${quote(expand(file, item))}`);
+      const words = job === undefined ? commandFor(command, item) : remoteCommand(job, item);
+      return [...files('send', job?.transfers), `run ${words.map(quote).join(' ')}`, ...files('return', job?.returns)].join(', ');
+    });
     return sayWould(context, `spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews);
   }
 
   resume?.append([]);
   const request = { workers, retries: invocation.number('retries'), timeoutMs: invocation.number('timeout') };
+  const slots = job === undefined ? [] : await slotsOf(client, workers, signal);
   const { total, failed, skipped } = await runInOrder(
     {
       items: items(),
       window: LIMITS.mapWindow,
       isLine: false,
-      open: (body) => client.stream('pools.map', request, { body, signal }),
+      open: (body) =>
+        job === undefined
+          ? client.stream('pools.map', request, { body, signal })
+          : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
       onResults: (done) =>
         resume?.append(
           done.flatMap(({ input, result }) => (result?.state === 'succeeded' ? { input: input as string, output: result.output, worker: result.worker } : [])),
@@ -52,6 +73,32 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
   if (failed > 0) output.note(`${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`);
   return exitCodeOf(failed, total);
+}
+
+/** Undefined if no file goes with the items. */
+async function fileJobOf(invocation: Invocation, { command, env }: Deployment): Promise<FileJob | undefined> {
+  const both = invocation.texts('trc');
+  const transfers = [...invocation.texts('transferfile'), ...(both.length > 0 ? ['{}'] : [])];
+  const returns = [...invocation.texts('return'), ...both];
+  if (transfers.length + returns.length === 0) return undefined;
+  checkReplacements([...transfers, ...returns]);
+  const fixed = returns.find((file) => expand(file, 'a/a.a') === expand(file, 'b/b.b'));
+  if (fixed !== undefined)
+    throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, { next: 'Name the result after its item, as in --return {.}.out.' });
+  const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
+  if (timeoutMs > TASK_LIMITS.timeoutMsMax) throw new Fault('RN-CLI-001', 'with files, --timeout is at most 24h');
+  return { command, env, transfers, returns, timeoutMs, files: await filesAt(invocation.texts('file')) };
+}
+
+async function slotsOf(client: AgentClient, workers: Deployment, signal: AbortSignal): Promise<readonly Slots[]> {
+  const [placed, { nodes }] = await Promise.all([
+    client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX }),
+    client.call('status', {}, { signal }),
+  ]);
+  return placed.nodes.map((node) => {
+    const cores = nodes.find(({ name }) => name === node)?.capabilities?.cpu.cores ?? 1;
+    return { node, free: Math.min(workers.concurrency ?? cores, cores * TASK_LIMITS.tasksPerCore), lostAt: -Infinity };
+  });
 }
 
 function quote(word: string): string {

@@ -1,7 +1,7 @@
 /** One pool's jobs and workers: leases, fencing, retries and parking. Pure. */
 import { JobQueue } from '#mesh/queue/queue.ts';
 import type { PoolView } from './contract.ts';
-import { Job, type JobRecord, type Outcome, splitKey } from './job.ts';
+import { inputDigestOf, Job, type JobRecord, type Outcome, splitKey } from './job.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import type { Failure, Report } from './messages.ts';
 import { type PoolWorker, workerViews } from './pool-worker.ts';
@@ -208,7 +208,8 @@ export class Pool {
     if (record.outcome !== undefined) this.#finished[record.outcome] -= 1;
     this.#finished[outcome] += 1;
     job.ticket = undefined;
-    if (outcome === 'succeeded' || outcome === 'cancelled') record.input = undefined;
+    if ((outcome === 'succeeded' || outcome === 'cancelled') && record.input !== undefined)
+      [record.inputDigest, record.input] = [inputDigestOf(record.input), undefined];
     Object.assign(record, { outcome, finishedAt: this.#host.wall(), output, stderr });
     this.#host.save(job, false);
   }

@@ -20,7 +20,8 @@ test('a job id runs once, however often and wherever it is submitted', async () 
   const jobs = Array.from({ length: 500 }, (_, index) => ({ id: `job/${index}`, input: index }));
   const results = await Promise.all([here, there].flatMap((pools) => jobs.map((job) => pools.run('double', job))));
   expect(results.map(({ output }) => output)).toEqual([...jobs, ...jobs].map(({ input }) => 2 * input));
-  expect(await here.run('double', { id: 'job/3', input: 99 })).toMatchObject({ state: 'succeeded', output: 6, worker: 'shed/agent-1' });
+  const [other, same] = await Promise.allSettled([99, 3].map((input) => here.run('double', { id: 'job/3', input })));
+  expect([other, same]).toMatchObject([{ reason: { code: 'RN-POOL-002' } }, { value: { state: 'succeeded', output: 6, worker: 'shed/agent-1' } }]);
   expect(ran.sort()).toEqual(jobs.map(({ id }) => id).sort());
   expect(await here.wait('double', 'never')).toMatchObject({ state: 'unknown' });
   await worker.drain();

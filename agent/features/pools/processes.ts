@@ -1,9 +1,12 @@
 /** Starts a worker's program, as the user's own process or in the agent's sandbox. */
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { secretMask } from '#agent/features/tasks/secret-mask.ts';
 import { spawnConfined, type Spawned } from '#agent/platform/sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '#agent/platform/sandbox/limits.ts';
 import { inProcessGroup } from '#agent/platform/sandbox/process-group.ts';
+import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import type { Launch as LaunchWorkload } from '#agent/platform/workloads.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Deployment } from './contract.ts';
@@ -38,15 +41,28 @@ export function launchLocally(env: Readonly<Record<string, string | undefined>>,
   };
 }
 
-export function launchInSandbox(launch: LaunchWorkload, pool: string, { env, files }: Deployment): Launch {
+export function launchInSandbox(
+  launch: LaunchWorkload,
+  pool: string,
+  { env, files }: Deployment,
+  access: Pick<SandboxCommand, 'grant' | 'secrets'> = {},
+): Launch {
   const contents = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
   const announced = files.map(({ name, isExecutable }, index) => ({ name, isExecutable, bytes: contents[index]?.length ?? 0 }));
   return (command, variables, timeoutMs) => {
     const spec = { id: randomBytes(8).toString('hex'), command, environment: { ...env, ...variables }, timeoutMs, memoryBytes: null, files: announced };
-    const started = observe(launch({ ...spec, kind: 'worker', name: pool, hasInput: true }));
+    const started = observe(masked(launch({ ...spec, ...access, kind: 'worker', name: pool, hasInput: true }), Object.values(access.secrets ?? {})));
     for (const content of contents) started.stdin.write(content);
     return started;
   };
+}
+
+/** Every member can read results. */
+function masked(child: Spawned, secrets: readonly string[]): Spawned {
+  if (secrets.length === 0) return child;
+  const [stdout, stderr] = [child.stdout.pipe(secretMask(secrets)), child.stderr.pipe(secretMask(secrets))];
+  const flushed = Promise.allSettled([finished(stdout), finished(stderr)]);
+  return { ...child, stdout, stderr, exited: child.exited.then((code) => flushed.then(() => code)) };
 }
 
 function observe(child: Spawned): Process {

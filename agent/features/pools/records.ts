@@ -32,6 +32,19 @@ export function subjectOf(pool: string, { command, env }: Deployment): string {
     .digest('hex')}`;
 }
 
+/** What a grant for a deployment covers. The token makes each approval good for one deployment. */
+export function digestOf(pool: string, { grantToken, command, jsonLines, env, files }: Deployment): string {
+  const covered = [
+    pool,
+    grantToken,
+    command,
+    jsonLines,
+    Object.entries(env).sort(),
+    files.map(({ name, base64, isExecutable }) => [name, base64, isExecutable]),
+  ];
+  return createHash('sha256').update(JSON.stringify(covered)).digest('hex');
+}
+
 /** Its only key is the empty one. */
 export function problemsIn(store: FeatureStore): FeatureStore<Problem[]> {
   return store.at<Problem[]>('trusted/problems', problems);

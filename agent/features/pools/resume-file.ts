@@ -17,6 +17,7 @@ export class ResumeFile {
   /** Written before the next records. */
   #preamble: string;
 
+  /** `command` includes the options that name files. */
   constructor(path: string, command: readonly string[]) {
     this.#path = path;
     const text = this.#guard(() => (existsSync(path) ? readFileSync(path, 'utf8') : ''));

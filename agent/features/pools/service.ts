@@ -43,9 +43,11 @@ export function start(platform: Platform): Service<'pools'> {
         await client.submit(pool, jobs, { ...options, owner: fixedName(principal) ?? '', signal });
         return null;
       },
+      'pools.compare': (jobs) => link.call('pools.compare-jobs', jobs),
       'pools.run': ({ pool, ...options }, { body, principal, signal }) =>
         client.runAll(pool, readJson(body, jobRequest), { ...options, owner: fixedName(principal) ?? '', signal }),
       async *'pools.map'({ workers, ...options }, { body, principal, signal }) {
+        if (workers.grantToken !== undefined) throw new Fault(errors['RN-POOL-002'], 'only the workers of `pools.deploy` take a grant');
         const { deployment } = await deployments.place(workers);
         const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');
         const lease = await store.lease(MAP_LEASE_MS);
@@ -114,6 +116,7 @@ export function start(platform: Platform): Service<'pools'> {
     },
     rpc: { ...server.rpc, 'pools.refusal': (program) => deployments.refusal(program) },
     streams: server.streams,
+    operations: { 'pools.grant': (granted) => deployments.grants.offer(granted) },
     provides: inProcess(platform, client, connect),
     problems: () =>
       [...(problemsIn(store).local.list('').entries[0]?.value ?? []), ...deployments.problems()].map((problem) => ({ ...problem, scope: 'mesh' })),

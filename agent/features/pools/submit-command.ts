@@ -1,5 +1,6 @@
 /** `robonet pool submit`. */
 import { randomBytes } from 'node:crypto';
+import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -11,7 +12,8 @@ import type { Priority } from '#mesh/queue/job.ts';
 import { batchesOf } from './channel.ts';
 import { CALL_MS_MAX, inputLines, type Line, requirePipedInput } from './command-input.ts';
 import type { JobRequest } from './contract.ts';
-import { errors } from './errors.ts';
+import { errors, reusedIdFault } from './errors.ts';
+import { inputDigestOf } from './job.ts';
 import { countOf, exitCodeOf, preview } from './job-text.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { parseJson } from './lines.ts';
@@ -19,6 +21,7 @@ import { runInOrder } from './ordered-run.ts';
 
 /** All input is checked before the first job is submitted, so it is held in memory. */
 const INPUT_BYTES_MAX = 64 * 1024 * 1024;
+const COMPARED_PER_CALL = 400;
 const UNCHANGED = { effect: 'No job was submitted.' };
 
 export async function submit(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -38,11 +41,15 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
     timeoutMs: invocation.number('timeout'),
   };
   const { pools } = await client.call('pools.status', {}, { signal, timeoutMs: CALL_MS_MAX });
-  if (invocation.flag('dryRun')) return sayWould(context, `submit ${countOf(jobs.length, 'job')} to pool ${pool}, except ids that it already has`);
+  const duplicates = invocation.text('id') === undefined ? 0 : await countDuplicates(client, pool, jobs, signal);
+  const counted = `${countOf(jobs.length - (duplicates ?? 0), 'job')} to pool ${pool}`;
+  const repeated = duplicates === 0 ? '' : `${duplicates === null ? 'duplicates' : countOf(duplicates, 'duplicate')} that the pool already has`;
+  if (invocation.flag('dryRun')) return sayWould(context, `submit ${counted}${repeated && `, and skip ${repeated}`}`);
   if (!pools.some(({ name, workers }) => name === pool && workers.length > 0))
     output.note(printable(`pool ${pool} has no workers yet; jobs wait for \`robonet worker start ${pool} -- COMMAND\``));
 
   if (invocation.flag('wait')) {
+    if (repeated !== '') output.note(`not running again: ${repeated}`);
     const open = (body: AsyncIterable<Uint8Array>) => client.stream('pools.run', options, { body, signal });
     const { failed, total } = await runInOrder({ items: [jobs], window: Infinity, isLine: true, open }, context);
     return exitCodeOf(failed, total);
@@ -59,9 +66,26 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
     throw new Fault(error, error.message, { effect, cause: error });
   }
   const ids = jobs.map(({ id }) => id);
-  output.document('pool-submitted', { pool, ids });
-  output.line(printable(`submitted ${countOf(ids.length, 'job')} to pool ${pool}: ${[...new Set([ids[0], ids.at(-1)])].join(' to ')}`));
+  output.document('pool-submitted', { pool, ids, duplicates });
+  output.line(printable(`submitted ${counted}${repeated && `, and skipped ${repeated}`}: ${[...new Set([ids[0], ids.at(-1)])].join(' to ')}`));
   return undefined;
+}
+
+/** Throws if an id has other input. Null if an agent of an earlier release cannot say. */
+async function countDuplicates(client: AgentClient, pool: string, jobs: readonly JobRequest[], signal: AbortSignal): Promise<number | null> {
+  let count = 0;
+  for (let at = 0; at < jobs.length; at += COMPARED_PER_CALL) {
+    const digests = jobs.slice(at, at + COMPARED_PER_CALL).map(({ id, input }): [string, string] => [id, inputDigestOf(JSON.stringify(input))]);
+    // Any other cause also fails the submission, where the coordinator compares again.
+    const found = await client.call('pools.compare', { pool, jobs: digests }, { signal, timeoutMs: CALL_MS_MAX }).catch((error: unknown) => {
+      if (!isFault(error) || signal.aborted) throw error;
+      return null;
+    });
+    if (found === null) return null;
+    if (found.changed[0] !== undefined) throw reusedIdFault(pool, found.changed[0], UNCHANGED.effect);
+    count += found.same;
+  }
+  return count;
 }
 
 async function readInput(pool: string): Promise<readonly Line[]> {
@@ -87,6 +111,14 @@ async function readInput(pool: string): Promise<readonly Line[]> {
 function inputOf({ number, text }: Line, isJson: boolean): unknown {
   const input = isJson ? parseJson(text) : text;
   if (input === undefined) throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is not JSON: ${preview(text)}`, UNCHANGED);
+  const rounded = isJson
+    ? text
+        .replaceAll(/"(?:\\.|[^"\\])*"/g, '')
+        .match(/(?<![\d.])\d{16,}(?![\d.e])/gi)
+        ?.find((digits) => String(Number(digits)) !== digits)
+    : undefined;
+  if (rounded !== undefined)
+    throw new Fault(errors['RN-POOL-002'], `input ${String(number)}: the number ${rounded} would be rounded; put it in quotes`, UNCHANGED);
   if (Buffer.byteLength(JSON.stringify(input)) <= LIMITS.inputBytesMax) return input;
   throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is longer than ${formatBytes(LIMITS.inputBytesMax)}`, UNCHANGED);
 }

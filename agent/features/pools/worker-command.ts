@@ -1,8 +1,11 @@
 /** `robonet worker start` and `stop`. */
 import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { clientFor } from '#agent/cli/connection.ts';
-import { variablesOf } from '#agent/cli/workload-options.ts';
+import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { runOperation } from '#agent/features/approvals/run-operation.ts';
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -11,12 +14,14 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { checkTemplate } from './arguments.ts';
 import { CALL_MS_MAX as timeoutMs, deploymentOf } from './command-input.ts';
+import type { Deployment } from './contract.ts';
 import { errors } from './errors.ts';
 import { commandExecutor } from './executors.ts';
 import { LineExecutor } from './line-executor.ts';
 import { jsonLines } from './lines.ts';
 import { workerIdentity } from './messages.ts';
 import { launchLocally } from './processes.ts';
+import { digestOf } from './records.ts';
 import { Worker, type WorkerNotice } from './worker.ts';
 
 export function startWorker(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -37,13 +42,29 @@ async function deploy(invocation: Invocation, context: VerbContext): Promise<und
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [pool = '', ...command] = invocation.arguments;
-  const workers = await deploymentOf(invocation, command, invocation.number('concurrency'));
+  const plain = await deploymentOf(invocation, command, invocation.number('concurrency'));
+  const workers = asksForGrant(invocation) ? await withGrant(invocation, context, pool, plain) : plain;
   if (invocation.flag('dryRun'))
     return sayWould(context, `run a worker of pool ${pool} on ${(await client.call('pools.place', workers, { signal, timeoutMs })).nodes.join(', ')}`);
   const { nodes } = await client.call('pools.deploy', { pool, workers }, { signal, timeoutMs });
   output.document('workers-started', { pool, nodes });
   output.line(printable(`starting a worker of pool ${pool} on ${nodes.join(', ')}`));
   output.note(`add jobs with \`robonet pool submit ${pool}\`; \`robonet worker stop ${pool}\` removes the workers`);
+}
+
+function asksForGrant(invocation: Invocation): boolean {
+  return grantOf(invocation) !== undefined || invocation.texts('secret').length > 0;
+}
+
+/** The approval names the nodes, so the deployment is limited to those that match now. */
+async function withGrant(invocation: Invocation, context: VerbContext, pool: string, plain: Deployment): Promise<Deployment> {
+  const { nodes } = await clientFor(invocation).call('pools.place', plain, { signal: context.signal, timeoutMs });
+  const workers = { ...plain, on: nodes, grantToken: randomBytes(16).toString('hex') };
+  const command = plain.command.join(' ').slice(0, 300);
+  const input = { pool, command, digest: digestOf(pool, workers), grant: grantOf(invocation) ?? {}, secrets: variablesOf(invocation, 'secret') };
+  const what = `run \`${command}\` for every job of pool ${pool} on ${nodes.join(', ')} with ${describeGrant(input.grant, input.secrets)}`;
+  await runOperation(invocation, context, { name: 'pools.grant', input, nodes, what });
+  return workers;
 }
 
 async function workHere(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -54,6 +75,7 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
   const isLongLived = invocation.flag('jsonLines');
   if (invocation.texts('file').length > 0)
     throw new Fault('RN-CLI-001', '--file needs --all, --on or --needs; a worker on this computer reads its files directly');
+  if (asksForGrant(invocation)) throw new Fault('RN-CLI-001', 'grants and --secret need --all, --on or --needs; a worker on this computer has your own rights');
   if (!isLongLived) checkTemplate(command);
   requireProgram(command[0] ?? '', env);
   const host =

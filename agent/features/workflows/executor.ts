@@ -178,7 +178,7 @@ export class Executor {
       if (items.some(({ state }) => state === 'cancelled')) return this.#finish(name, { state: 'cancelled' });
       const failed = items.filter(({ state }) => state === 'failed');
       const kept = new Set(failed.slice(0, Math.max(0, LIMITS.failedItemsKeptMax - batches.failed)));
-      const done = [...batches.done, await this.#host.store(await this.#resultsOf(name, items))];
+      const done = [...batches.done, await this.#host.store(await this.#resultsOf(items))];
       batches = { ...batches, failed: batches.failed + failed.length, firstError: batches.firstError ?? failed[0]?.note ?? null, done };
       await this.#update(name, { batches });
       for (const { key } of batch.filter((one) => !kept.has(this.#get(one.key)))) {
@@ -194,13 +194,13 @@ export class Executor {
     );
   }
 
-  /** With the outputs, as far as they fit and are used. */
-  async #resultsOf(name: string, items: readonly StepRecord[]): Promise<readonly ItemResult[]> {
+  /** With the outputs, as far as they fit. */
+  async #resultsOf(items: readonly StepRecord[]): Promise<readonly ItemResult[]> {
     const fits = items.reduce((sum, { outputObject }) => sum + (outputObject?.bytes ?? 0), 0) <= LIMITS.storedOutputBytesMax;
     const results: ItemResult[] = [];
     for (const item of items) {
-      const isLoaded = item.outputObject !== undefined && fits && this.#used.has(name);
-      results.push(isLoaded ? { state: item.state, digest: item.digest, output: await this.#host.load(item.outputObject) } : resultOf(item));
+      const { state, digest, outputObject } = item;
+      results.push(outputObject !== undefined && fits ? { state, digest, output: await this.#host.load(outputObject) } : resultOf(item));
     }
     return results;
   }

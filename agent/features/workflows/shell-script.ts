@@ -6,6 +6,8 @@ import { splitTemplate } from './expressions.ts';
 
 /** Stands for an expression while the script is scanned. A script cannot contain it. */
 const VALUE = '\0';
+/** Stands for quoted text in `code`. */
+const MASK = '\u0001';
 const SHELL = /(?:^|\/)(sh|ash|dash|bash|ksh|zsh)$/;
 const RUN_FILE = 'file=$(mktemp); trap \'rm -f "$file"\' EXIT; printf %s "$1" > "$file"; shift; "$@" "$file"';
 const HERE_DOCUMENT = /^<<(-?)[ \t]*((?:'[^'\n]*'|"[^"\n]*"|\\.|[^\s;&|<>()'"\\])+)/;
@@ -50,8 +52,10 @@ export function bindScript(template: string): BoundScript {
     const source = parts[2 * index + 1] ?? '';
     return [variableName(index), use === 'integer' ? `integer(${source})` : source];
   });
+  // With -c and a socket as its input, bash would read ~/.bashrc.
+  const interpreter = words.flatMap((word) => (/^--?$/.test(word) ? [] : /(^|\/)bash$/.test(word) ? [word, '--norc'] : word));
   return {
-    command: [...words.filter((word) => !/^--?$/.test(word)), '-ec', scanner.output.join('')],
+    command: [...interpreter, '-ec', scanner.output.join('')],
     variables: Object.fromEntries(variables.filter((_, index) => scanner.uses[index] !== 'comment')),
     code: scanner.code.join(''),
     language,
@@ -86,7 +90,7 @@ class Scanner {
     this.#isBash = isBash;
     this.#end = script.length;
     this.output = script.split('');
-    this.code = this.output.map((character) => (character === '\n' ? '\n' : '_'));
+    this.code = this.output.map((character) => (character === '\n' ? '\n' : MASK));
   }
 
   /** Up to and including `closer`. */
@@ -96,7 +100,7 @@ class Scanner {
     while (this.#at < this.#end) {
       const at = this.#at;
       const [character = '', ahead, before] = [script[at], script.slice(at, at + 300), script.slice(Math.max(0, at - 40), at)];
-      const startsWord = /(?:^|[\s;&|(`])$/.test(before) && this.code[at - 1] !== '_';
+      const startsWord = /(?:^|[\s;&|(`])$/.test(before) && this.code[at - 1] !== MASK;
       const startsCommand = startsWord && /(?:^|[\n;&|({!`]|\b(?:then|do|else|if|elif|while|until|for))\s*$/.test(before);
       this.code[at] = character;
       if (character === closer && cases === 0) return void (this.#at += 1);

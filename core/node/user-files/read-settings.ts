@@ -5,6 +5,7 @@
  * - `.describe('a port from 1 to 65535')` completes "expected …" in errors.
  * - `.meta({ aliases: ['ssid'] })` gives a key other names.
  * - `.meta({ verbatim: true })` marks free text, such as a password, in which YAML's punctuation is likely to be content.
+ * - `.meta({ empty: '' })` is the value of a key that has none.
  * - `.meta({ spelling: 'keep' })` reads an untyped 3.10 or 007 as text, and `'check'` refuses it.
  */
 import type * as z from 'zod';

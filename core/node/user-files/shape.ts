@@ -31,6 +31,11 @@ export class Shape {
     return this.#options.some((option) => option['verbatim'] === true);
   }
 
+  /** What a key without a value stands for. */
+  get empty(): unknown {
+    return this.#options.find((option) => 'empty' in option)?.['empty'];
+  }
+
   get keys(): readonly string[] {
     return [...new Set(this.#options.flatMap(({ properties = {} }) => Object.keys(properties)))];
   }

@@ -90,6 +90,7 @@ export class ValueReader {
       this.#nodes.set(JSON.stringify([...path, key]), pair);
       const value = entries.has(key) ? this.#refuse(pair.key, 'this key appears twice; remove one') : this.read(pair.value, child, [...path, key]);
       if (value !== undefined) entries.set(key, value);
+      else if (child.empty !== undefined) entries.set(key, child.empty);
       else if (known === undefined && child.allows('object')) entries.set(key, {});
       // A misspelt key whose value looks like a comment must still be reported.
       else if (known === undefined && isScalar(pair.value) && /^#\S/.test(this.#restOfLine(pair.value))) entries.set(key, null);

@@ -58,7 +58,7 @@ export const manifestSchema = z.strictObject({
   description: sentence.default(''),
   tier: z.int().min(0).max(4).default(3),
   main: z.string().regex(FILE_NAME, { error: "expected the name of a file in the plugin's folder" }),
-  skills: mapOf(pluginName, sentence).default({}),
+  skills: mapOf(pluginName, sentence.meta({ empty: '' })).default({}),
   queries: mapOf(pluginName, querySchema).default({}),
   permissions: permissionsSchema.prefault({}),
 });

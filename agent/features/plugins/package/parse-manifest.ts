@@ -1,8 +1,10 @@
 /** Reads the text of plugin.yaml. */
-import { parseDocument } from 'yaml';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { decodeText } from '#core/node/text-encoding.ts';
+import { readSettings } from '#core/node/user-files/read-settings.ts';
+import { parseYaml } from '#core/node/user-files/yaml-source.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { isJavaScript, listPermissions, type Manifest, MANIFEST_FILE, manifestSchema } from '../model/manifest.ts';
@@ -10,20 +12,27 @@ import { isJavaScript, listPermissions, type Manifest, MANIFEST_FILE, manifestSc
 export function parseManifest(bytes: Uint8Array): Manifest {
   try {
     if (bytes.length > LIMITS.manifestBytesMax) throw new Error(`it is larger than ${String(LIMITS.manifestBytesMax)} bytes`);
-    const document = parseDocument(decode(bytes), { logLevel: 'error' });
-    const [mistake] = document.errors;
-    if (mistake !== undefined) throw new Error(mistake.message.split('\n')[0]?.replace(/:$/, ''));
-    const value: unknown = document.toJS({ maxAliasCount: 10, reviver: withDefaults });
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('expected fields such as `name: greet`');
-    return consistent(validate(manifestSchema, value));
+    const text = decodeText(Buffer.from(bytes));
+    const { document, errors: mistakes } = parseYaml(text);
+    // What plain YAML makes valid keeps that meaning, because packages are signed.
+    const value: unknown = mistakes.length > 0 ? undefined : document.toJS({ maxAliasCount: 10, reviver: withDefaults });
+    const plain = manifestSchema.safeParse(value);
+    if (plain.success) return consistent(plain.data);
+    const reading = readSettings(text, manifestSchema, { prepare: (typed) => JSON.parse(JSON.stringify(typed ?? {}), withDefaults) });
+    if (reading.kind === 'settings') return consistent(reading.settings);
+    const [first] = reading.problems;
+    if (mistakes.length === 0 && (typeof value !== 'object' || value === null || Array.isArray(value)))
+      throw new Error('expected fields such as `name: greet`');
+    // The schema words its own errors better than the reader can.
+    try {
+      if (mistakes.length === 0) validate(manifestSchema, value);
+    } catch (error) {
+      throw new Error(`line ${String(first?.line ?? 1)}: ${messageOf(error).replace('invalid request: ', '')}`, { cause: error });
+    }
+    throw new Error(reading.problems.map(({ line, text: problem }) => `line ${String(line)}: ${problem}`).join('; '));
   } catch (error) {
-    throw new Fault(errors['RN-PLUGIN-002'], `manifest check failed: ${MANIFEST_FILE}: ${messageOf(error).replace('invalid request: ', '')}`, { cause: error });
+    throw new Fault(errors['RN-PLUGIN-002'], `manifest check failed: ${MANIFEST_FILE}: ${messageOf(error)}`, { cause: error });
   }
-}
-
-/** Windows PowerShell writes UTF-16. */
-function decode(bytes: Uint8Array): string {
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(bytes);
 }
 
 /** Accepts a section whose entries are all commented out, a skill without a summary, and `./main.ts`. */

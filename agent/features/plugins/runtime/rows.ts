@@ -2,7 +2,7 @@
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import type { Sample } from '#agent/platform/feature.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
-import type { Query } from '../model/manifest.ts';
+import type { Manifest, Query } from '../model/manifest.ts';
 
 /** Keeps only the declared columns. A single object is one row. */
 export function rowsOf({ columns }: Query, result: unknown): Row[] {
@@ -19,13 +19,23 @@ export function rowsOf({ columns }: Query, result: unknown): Row[] {
   });
 }
 
+function metricName(query: string, column: string, unit: string): string {
+  const suffix = { ms: '_seconds', count: '' }[unit] ?? `_${unit}`;
+  return `robonet_plugin_${query.replaceAll('-', '_')}_${column}${`_${column}`.endsWith(suffix) ? '' : suffix}`;
+}
+
+export function metricNamesOf({ queries }: Manifest): readonly string[] {
+  return Object.entries(queries).flatMap(([name, { columns, metrics }]) =>
+    Object.entries(columns).flatMap(([column, unit]) => (metrics && unit !== 'text' ? metricName(name, column, unit) : [])),
+  );
+}
+
 /** One gauge for each numeric column, labelled with the first text column. Prometheus counts time in seconds. */
 export function samplesOf(plugin: string, name: string, { columns, summary }: Query, rows: readonly Row[]): readonly Sample[] {
   const subject = Object.keys(columns).find((column) => columns[column] === 'text');
   const distinct = new Map(rows.map((row) => [subject === undefined ? '' : String(row[subject]), row]));
   return Object.entries(columns).flatMap(([column, unit]) => {
-    const suffix = { ms: '_seconds', count: '' }[unit as string] ?? `_${unit}`;
-    const metric = `robonet_plugin_${name.replaceAll('-', '_')}_${column}${`_${column}`.endsWith(suffix) ? '' : suffix}`;
+    const metric = metricName(name, column, unit);
     return [...distinct].flatMap(([label, { [column]: value }]): Sample[] => {
       if (typeof value !== 'number') return [];
       const labels = { plugin, ...(subject === undefined ? {} : { [subject]: label }) };

@@ -1,7 +1,7 @@
 /** The page of one node: its facts and charts. */
 import { findNode } from '#agent/cli/find-node.ts';
 import { machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
-import { METRICS, type MetricName } from '#agent/features/metrics/catalog.ts';
+import { describeMetric, isPluginMetric, type SeriesName } from '#agent/features/metrics/catalog.ts';
 import type { History } from '#agent/features/metrics/contract.ts';
 import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -10,7 +10,9 @@ import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot, stateOf, time
 const POINTS = 240;
 const POINTS_MIN = 20;
 
-const CHARTS: readonly (readonly [title: string, unit: Unit, ...metrics: MetricName[]])[] = [
+type ChartSpec = readonly [title: string, unit: Unit, ...metrics: SeriesName[]];
+
+const CHARTS: readonly ChartSpec[] = [
   ['CPU', 'percent', 'cpu', 'agent_cpu'],
   ['Memory', 'percent', 'memory'],
   ['Network', 'bytes/s', 'network_in', 'network_out'],
@@ -36,12 +38,27 @@ function chartsOf({ times, series }: History): Blocks {
     times.length - POINTS_MIN,
   );
   const shown = <Value>(values: readonly Value[] = []): readonly Value[] => values.slice(Math.max(0, first));
-  const charts = CHARTS.map(([title, unit, ...names]): Chart => {
+  const charts = [...CHARTS, ...pluginCharts(series)].map(([title, unit, ...names]): Chart => {
     const measured = names.filter((name) => series[name]?.some((value) => value !== null));
-    return { kind: 'chart', title, unit, times: shown(times), series: measured.map((name) => ({ label: METRICS[name].title, values: shown(series[name]) })) };
+    return {
+      kind: 'chart',
+      title,
+      unit,
+      times: shown(times),
+      series: measured.map((name) => ({ label: describeMetric(name).title, values: shown(series[name]) })),
+    };
   });
   // The first chart stays when it is empty, so that another time range can be chosen.
   return charts.filter((chart, index) => index === 0 || chart.series.length > 0);
+}
+
+/** One for each metric, with a line for each row of its query. */
+function pluginCharts(series: History['series']): readonly ChartSpec[] {
+  const byMetric = Map.groupBy(Object.keys(series).filter(isPluginMetric), (name) => name.replace(/:.*/s, '') as SeriesName);
+  return [...byMetric].map(([metric, names]) => {
+    const { title, unit } = describeMetric(metric);
+    return unit === 'seconds' || unit === 'flag' ? [`${title} (${unit})`, 'count', ...names] : [title, unit, ...names];
+  });
 }
 
 function details(node: NodeView): Details {

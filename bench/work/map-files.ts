@@ -1,0 +1,41 @@
+/** `map-files.ts FILES MEGABYTES ROUNDS`, in the lab: sends files to three nodes and fetches a copy of each, in turns with `robonet map` and GNU parallel. */
+import { median } from '#bench/statistics.ts';
+import { baseTree } from '#test/lan/lab/base-tree.ts';
+import { Lab } from '#test/lan/lab/lab.ts';
+import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
+
+const [, , files = '200', megabytes = '5', rounds = '3'] = process.argv;
+const NAMES = ['a', 'b', 'c'];
+const say = (text: string): void => void process.stderr.write(`${text}\n`);
+const base = await baseTree(say, ['parallel', 'rsync']);
+const lab = await Lab.up(say);
+try {
+  const programs = { robonet: robonetProgram() };
+  const [laptop, ...boards] = await Promise.all([
+    lab.addHost({ name: 'laptop', maker: 'intel', ownsKey: true, base, programs }),
+    ...NAMES.map((name) => lab.addHost({ name, base, programs })),
+  ]);
+  const shell = (script: string): Promise<string> => laptop.check(['sh', '-ec', `cd /root; ${script}`], { timeoutMs: 3_600_000 });
+  await shell(`mkdir in; for n in $(seq ${files}); do head -c ${megabytes}000000 /dev/urandom > in/$n.bin; done`);
+  await found(laptop);
+  await adopt(laptop, boards);
+  await waitForMembers(laptop, ['laptop', ...NAMES]);
+  for (const { address } of boards) await shell(`ssh -o StrictHostKeyChecking=accept-new admin@${address} true`);
+  const transfer = '-j 2 --transferfile {} --return {.}.out --cleanup';
+  const commands = {
+    robonet: `robonet map ${NAMES.map((name) => `--on ${name}`).join(' ')} ${transfer} -- cp {} {.}.out`,
+    parallel: `parallel --will-cite --sshlogin ${boards.map(({ address }) => `2/admin@${address}`).join(',')} ${transfer} cp {} {.}.out`,
+  };
+  const seconds = { robonet: [] as number[], parallel: [] as number[] };
+  for (let round = 0; round < Number(rounds); round += 1)
+    for (const system of ['robonet', 'parallel'] as const) {
+      const startedAt = performance.now();
+      await shell(`find in -name '*.bin' | ${commands[system]}`);
+      seconds[system].push((performance.now() - startedAt) / 1_000);
+      await shell('for file in in/*.bin; do [ "$(cksum < $file)" = "$(cksum < ${file%.bin}.out)" ]; done; rm in/*.out');
+    }
+  process.stdout.write(`${JSON.stringify({ robonet: median(seconds.robonet), parallel: median(seconds.parallel) })}\n`);
+} finally {
+  await lab.down();
+}
