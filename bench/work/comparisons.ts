@@ -1,5 +1,6 @@
 /** File transfer beside scp, `run --all` beside ssh, and agent CPU per task beside the last release. All need root and the executable in dist/. */
 import { measuredInLab } from '#bench/in-lab.ts';
+import { baseTree } from '#test/lan/lab/base-tree.ts';
 import { releasedProgram } from '#test/lan/stage/released.ts';
 
 interface Comparison {
@@ -14,8 +15,9 @@ export async function runTransfer(rounds: number): Promise<Comparison> {
 }
 
 export async function runMapFiles(rounds: number, isBrief: boolean): Promise<Comparison> {
+  const tree = await baseTree(undefined, ['parallel', 'rsync']);
   const files = isBrief ? '12' : '200';
-  const figures = (await measuredInLab('bench/work/map-files.ts', files, '5', isBrief ? '1' : String(rounds))) as Record<'robonet' | 'parallel', number>;
+  const figures = (await measuredInLab('bench/work/map-files.ts', tree, files, '5', isBrief ? '1' : String(rounds))) as Record<'robonet' | 'parallel', number>;
   const { robonet, parallel } = figures;
   const times = `map ${robonet.toFixed(1)} s, GNU parallel ${parallel.toFixed(1)} s, ratio ${(parallel / robonet).toFixed(2)}`;
   return { figures, table: `${files} files of 5 MB to three nodes and back: ${times}` };

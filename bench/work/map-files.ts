@@ -1,15 +1,12 @@
-/** `map-files.ts FILES MEGABYTES ROUNDS`, in the lab: sends files to three nodes and fetches a copy of each, in turns with `robonet map` and GNU parallel. */
+/** `map-files.ts TREE FILES MEGABYTES ROUNDS`, in the lab: sends files to three nodes and fetches a copy of each, in turns with `robonet map` and GNU parallel. */
 import { median } from '#bench/statistics.ts';
-import { baseTree } from '#test/lan/lab/base-tree.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 
-const [, , files = '200', megabytes = '5', rounds = '3'] = process.argv;
+const [, , base = '', files = '200', megabytes = '5', rounds = '3'] = process.argv;
 const NAMES = ['a', 'b', 'c'];
-const say = (text: string): void => void process.stderr.write(`${text}\n`);
-const base = await baseTree(say, ['parallel', 'rsync']);
-const lab = await Lab.up(say);
+const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 try {
   const programs = { robonet: robonetProgram() };
   const [laptop, ...boards] = await Promise.all([
