@@ -92,7 +92,7 @@ export class ThresholdTracker {
       const key = `${rule.name} ${conditionText(rule)}`;
       const { when } = rule;
       // A plugin's query can have several rows, and one is enough.
-      const [series = '', value] = Object.entries(values).find(([name, each]) => isSeriesOf(name, metric) && each !== undefined && holds(when, each)) ?? [];
+      const [series = '', value] = Object.entries(values).find(([name, each]) => isSeriesOf(name, metric) && holds(when, each)) ?? [];
       let held = before?.get(key);
       if (value !== undefined) {
         const shown = describeMetric(metric).unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);

@@ -51,7 +51,8 @@ export function describeMetric(name: SeriesName): { readonly title: string; read
 }
 
 /** A metric that the machine has no sensor for is absent. */
-export type Values = Readonly<Partial<Record<SeriesName, number>>>;
+export type WritableValues = Partial<Record<MetricName, number>> & Record<PluginMetric, number>;
+export type Values = Readonly<WritableValues>;
 
 export interface Reading {
   /** The node's wall clock. */

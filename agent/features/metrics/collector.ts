@@ -98,7 +98,7 @@ export function valuesBetween(before: Snapshot, after: Snapshot): Values {
     agent_write: rate(before.agent.writtenBytes, after.agent.writtenBytes),
     agent_network: rate(before.agent.sentBytes + before.agent.receivedBytes, after.agent.sentBytes + after.agent.receivedBytes),
   };
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => Number.isFinite(value)));
+  return Object.fromEntries(Object.entries(values).filter(([, value]) => Number.isFinite(value))) as Values;
 }
 
 export function detailsOf(snapshot: Snapshot): Partial<Record<MetricName, string>> {

@@ -1,5 +1,5 @@
 /** Pure functions over samples: means, chart columns and gaps. */
-import { isPluginMetric, METRIC_NAMES, type PluginMetric, type Reading, type SeriesName, type Values } from './catalog.ts';
+import { isPluginMetric, METRIC_NAMES, type PluginMetric, type Reading, type Values, type WritableValues } from './catalog.ts';
 import type { History } from './contract.ts';
 
 /** A late timer skips a sample or two; that is no outage. */
@@ -12,7 +12,7 @@ export function pluginMetricsIn(readings: readonly Reading[]): readonly PluginMe
 }
 
 export function meanOf(readings: readonly Reading[]): Values {
-  const means: Partial<Record<SeriesName, number>> = {};
+  const means: WritableValues = {};
   for (const name of [...METRIC_NAMES, ...pluginMetricsIn(readings)]) {
     const known = readings.flatMap(({ values }) => values[name] ?? []);
     if (known.length > 0) means[name] = known.reduce((sum, value) => sum + value, 0) / known.length;
