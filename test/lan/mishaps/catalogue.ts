@@ -3,12 +3,14 @@ import { closeSync, openSync, readdirSync, rmSync, statSync, truncateSync, write
 import { join, relative } from 'node:path';
 import { expect } from 'vitest';
 import type { Rng } from '#core/random/random.ts';
+import { DAY } from '#core/time/time.ts';
 import { runChecked } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
+import { setClock } from '../stage/clocks.ts';
 import { statusOf } from '../stage/documents.ts';
 import { agentPid } from '../stage/mesh.ts';
-import { type Mesh, STATE, USB_DISK, attempt, setWallClock, sh } from './mesh.ts';
+import { type Mesh, STATE, USB_DISK, attempt, sh } from './mesh.ts';
 
 export interface Occurrence {
   readonly text: string;
@@ -32,7 +34,6 @@ export interface Mishap {
 export const pick = <Item>(rng: Rng, items: readonly Item[]): Item => items[Math.floor(rng.next() * items.length)]!;
 
 const PAGE_BYTES = 4_096;
-const DAY_SECONDS = 86_400;
 const OFFLINE = /offline|not responding|not answer|unreachable|stopped|not running/;
 
 const DAMAGES = {
@@ -71,14 +72,14 @@ function damageFile(how: keyof typeof DAMAGES): Mishap {
   };
 }
 
-function wrongClock(name: string, offsetSeconds: () => number): Mishap {
+function wrongClock(name: string, offsetMs: () => number): Mishap {
   return {
     name,
     strike: async (victim, _mesh, rng) => {
-      await setWallClock(victim, offsetSeconds());
+      await setClock(victim, offsetMs());
       const restarts = rng.next() < 0.5;
       if (restarts) await sh(victim, 'systemctl restart --no-block robonet');
-      return { text: `${name}${restarts ? ' at start' : ''}`, cause: /clock/, advice: /time|NTP|clock/, end: () => setWallClock(victim, 0) };
+      return { text: `${name}${restarts ? ' at start' : ''}`, cause: /clock/, advice: /time|NTP|clock/, end: () => setClock(victim, 0) };
     },
   };
 }
@@ -137,9 +138,9 @@ export const MISHAPS: readonly Mishap[] = [
       return { text: 'USB disk not mounted', cause: /mount|missing/, advice: /mount|plug|connect/i, end };
     },
   },
-  wrongClock('clock at 1970', () => DAY_SECONDS - Math.floor(Date.now() / 1_000)),
-  wrongClock('clock 40 days ahead', () => 40 * DAY_SECONDS),
-  wrongClock('clock 3 weeks behind', () => -21 * DAY_SECONDS),
+  wrongClock('clock at 1970', () => DAY - Date.now()),
+  wrongClock('clock 40 days ahead', () => 40 * DAY),
+  wrongClock('clock 3 weeks behind', () => -21 * DAY),
   {
     name: 'kv quota filled',
     strike: async (_victim, { laptop }) => {

@@ -1,10 +1,10 @@
 /** The mesh of the mishap suite: three Pis with systemd and an ext4 card each, and the owner's laptop. `attic` keeps its store on a USB disk. */
-import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
-import { machine } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { type CommandResult, describeResult } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import type { HostOptions, Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/wait-for.ts';
+import { followOwnClock } from '../stage/clocks.ts';
 import { statusOf } from '../stage/documents.ts';
 import { adopt, found, waitForMembers } from '../stage/mesh.ts';
 import { robonetProgram } from '../stage/programs.ts';
@@ -12,7 +12,6 @@ import { robonetProgram } from '../stage/programs.ts';
 export const PIS = ['attic', 'porch', 'shed'];
 export const STATE = '/var/lib/robonet';
 export const USB_DISK = '/mnt/usb';
-const CLOCK_OFFSET = '/srv/clock-offset';
 const COMMAND_TIMEOUT_MS = 120_000;
 
 export interface Mesh {
@@ -24,27 +23,16 @@ export interface Mesh {
 export function mishapHosts(): readonly HostOptions[] {
   const programs = { robonet: robonetProgram(), busybox: '/bin/busybox' };
   const card = { path: STATE, bytes: 256 * 2 ** 20 };
-  return [{ name: 'laptop', programs }, ...PIS.map((name): HostOptions => ({ name, kind: 'full', programs, ext4: card, alterations: [ownClock, usbDisk] }))];
-}
-
-/** The agent's wall clock follows the file that `setWallClock` writes. */
-async function ownClock(root: string): Promise<void> {
-  await copyFile(`/usr/lib/${machine()}-linux-gnu/faketime/libfaketimeMT.so.1`, `${root}/srv/libfaketime.so`);
-  await writeFile(`${root}${CLOCK_OFFSET}`, '+0\n');
-  const variables = `LD_PRELOAD=/srv/libfaketime.so FAKETIME_TIMESTAMP_FILE=${CLOCK_OFFSET} FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1`;
-  await mkdir(`${root}/etc/systemd/system/robonet.service.d`);
-  await writeFile(`${root}/etc/systemd/system/robonet.service.d/clock.conf`, `[Service]\nUnsetEnvironment=\nEnvironment=${variables}\n`);
+  return [
+    { name: 'laptop', programs },
+    ...PIS.map((name): HostOptions => ({ name, kind: 'full', programs, ext4: card, alterations: [followOwnClock, usbDisk] })),
+  ];
 }
 
 /** A full host's /var/lib/docker is another file system, which nothing here uses. */
 async function usbDisk(root: string): Promise<void> {
   await mkdir(`${root}${USB_DISK}`);
   await writeFile(`${root}/etc/fstab`, `/var/lib/docker ${USB_DISK} none bind,nofail\n`);
-}
-
-export async function setWallClock(host: Host, offsetSeconds: number): Promise<void> {
-  await writeFile(host.path(`${CLOCK_OFFSET}.new`), `${offsetSeconds < 0 ? '' : '+'}${offsetSeconds}\n`);
-  await rename(host.path(`${CLOCK_OFFSET}.new`), host.path(CLOCK_OFFSET));
 }
 
 export function attempt(host: Host, script: string, timeoutMs = COMMAND_TIMEOUT_MS): Promise<CommandResult> {

@@ -1,4 +1,4 @@
-/** The last release: its executables, built from git, and a mesh with data that it wrote. */
+/** Earlier releases: their executables, built from git, and a mesh with data that the first one wrote. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { request } from 'node:http';
@@ -9,22 +9,25 @@ import { robonetOk, statusOf } from './documents.ts';
 
 type Row = Record<string, string | null>;
 
-const RELEASE = 'b7fa499';
+/** The commits of data format 1 and 2. */
+type Release = 'b7fa499' | 'b4890c2d';
+
 const ROOT = resolve(import.meta.dirname, '../../..');
 
-/** State folders that the release wrote, and what it reported about them. */
-export const RELEASED_STATE = join(ROOT, `test/fixtures/state-${RELEASE}`);
+/** State folders that a release wrote, and what it reported about them. */
+export const RELEASED_STATE = join(ROOT, 'test/fixtures/state-b7fa499');
+export const RELEASED_FEATURE_STATE = join(ROOT, 'test/fixtures/state-b4890c2d');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
 /** Builds the release on first use, with the checkout's installed packages. Needs the full git history. */
-export function releasedProgram(name: 'robonet' | 'provision'): string {
-  const dist = join(ROOT, '.cache', `release-${RELEASE}`);
+export function releasedProgram(name: 'robonet' | 'provision', release: Release = 'b7fa499'): string {
+  const dist = join(ROOT, '.cache', `release-${release}`);
   if (!existsSync(dist)) {
     const source = `${dist}-source`;
     rmSync(source, { recursive: true, force: true });
     mkdirSync(source, { recursive: true });
-    execFileSync('git', ['archive', '--output', join(source, 'source.tar'), RELEASE], { cwd: ROOT });
+    execFileSync('git', ['archive', '--output', join(source, 'source.tar'), release], { cwd: ROOT });
     execFileSync('tar', ['-xf', 'source.tar'], { cwd: source });
     symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'));
     execFileSync(process.execPath, ['scripts/build.ts', '--only', `agent-${process.arch},provision-${process.arch}`], { cwd: source });
