@@ -1,4 +1,4 @@
-/** How verbs reach the agent: its socket, and starting it where a verb may. */
+/** Connects commands to the agent. */
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
@@ -10,7 +10,7 @@ import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
 import { sessionSource } from './session.ts';
 
-/** The socket option of the whole program. */
+/** The global `--socket` option. */
 export const socketOption: OptionSpec = { flags: '--socket <path>', text: `the agent's socket (default: ${SOCKET_PATH})`, env: 'ROBONET_SOCKET' };
 
 export const contextOption: OptionSpec = { flags: '--context <name>', text: 'a mesh saved with `robonet context add`, or `local`', env: 'ROBONET_CONTEXT' };
@@ -20,7 +20,6 @@ const clients = new WeakMap<Invocation, AgentClient>();
 const START_MS_MAX = 15_000;
 const POLL_MS = 100;
 
-/** The socket a command line means. */
 export function socketPath(invocation: Invocation): string {
   return invocation.text('socket') ?? SOCKET_PATH;
 }
@@ -48,7 +47,7 @@ function selectClient(socket: string | undefined, name: string | undefined, env:
   return createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
 }
 
-/** Wait until the agent answers; not for one that has ended since and will not be started again. */
+/** Waits until the agent responds. Gives up early if it has exited and will not be restarted. */
 export async function answering(client: AgentClient, signal: AbortSignal): Promise<OutputOf<Api['status']>> {
   const deadline = performance.now() + START_MS_MAX;
   for (;;) {

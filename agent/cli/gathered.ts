@@ -1,15 +1,15 @@
-/** How asking many nodes ended, as one exit code and a few words: all well, some failed, some silent. */
+/** Turns the results from many nodes into one exit code and a short summary. */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** A node of which nothing good is known. */
+/** A node that failed or did not respond. */
 export interface Missing {
   readonly name: string;
   readonly why: string;
 }
 
-/** Names the failed and the silent; 0 all well, 2 some failed, 1 all of them, 75 some were silent and none failed. */
+/** Lists the failed and silent nodes. Exit code: 0 all succeeded, 2 some failed, 1 all failed, 75 some were silent and none failed. */
 export function reportMissing(output: Output, well: number, failed: readonly Missing[], silent: readonly Missing[]): ExitCode {
   const paint = output.notePalette;
   for (const { name, why } of failed) output.note(`${paint.bad('failed')} ${printable(`${name}: ${why}`)}`);

@@ -1,4 +1,4 @@
-/** How nodes, trust and conditions are put into words and table cells; every verb says them the same way. Pure. */
+/** Shared wording for nodes, trust and conditions in command output. Pure. */
 import { COLONIZE, colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
@@ -37,7 +37,7 @@ export function roleWords(node: NodeView): string {
   ].join(', ');
 }
 
-/** "T2 0.41", or "new (T0 0.00)" for a healthy newcomer; a dash for oneself. */
+/** "T2 0.41", or "new (T0 0.00)" for a healthy newcomer; a dash for this node. */
 export function trustWords(node: NodeView): string {
   if (node.trust === null) return '-';
   const standing = node.trust.standing === 'clear' ? (node.access?.suspended == null ? '' : ' suspended') : ` ${node.trust.standing}`;
@@ -45,7 +45,7 @@ export function trustWords(node: NodeView): string {
   return node.access?.isNew === true ? `new (${trust})` : `${trust}${standing}`;
 }
 
-/** "ok", or the kinds of what is wrong now. */
+/** "ok", or the kinds of the open conditions. */
 export function conditionWords(node: NodeView, palette: Palette): string {
   const open = node.conditions.filter((condition) => condition.until === null);
   if (open.length === 0) return node.capabilities === null ? palette.dim('unknown') : 'ok';

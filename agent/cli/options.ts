@@ -1,4 +1,4 @@
-/** Arguments, options and exit codes that several verbs have, so that one thing has one word wherever it is said. */
+/** Arguments, options and exit codes that several commands share. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec } from '#core/node/command-line/verb.ts';
@@ -11,25 +11,25 @@ export const peerOption: OptionSpec = { flags: '--peer <host[:port]>', text: 'al
 
 export const noStartOption: OptionSpec = { flags: '--no-start', text: 'do not start the agent; init and join then install nothing' };
 
-/** Why a verb that needs the agent ends with 69. */
+/** Exit code 69 of commands that need the agent. */
 export const agentSilent = [EXIT.unavailable, 'the agent is not running'] as const;
 
-/** Why what changes the mesh may end with 77. */
+/** Exit code 77 of commands that change the mesh. */
 export const refused = [EXIT.notPermitted, 'the mesh or an operator refused it'] as const;
 
-/** Why a command that takes approval may end with 77. */
+/** Exit code 77 of commands that need approval. */
 export const notApproved = [EXIT.notPermitted, 'denied, or not approved in time: nothing was done'] as const;
 
-/** Why what machines do in turn may end with 1. */
+/** Exit code 1 of commands that run on nodes one at a time. */
 export const machineFailed = [EXIT.failed, 'a node failed, and the remaining nodes were skipped'] as const;
 
-/** Why somebody asks for what others approve, or answers so. */
+/** The reason given with a request, an approval or a denial. */
 export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded in the audit log' };
 
 /** The options of a command that calls `runOperation`. */
 export const operationOptions: readonly OptionSpec[] = [{ flags: '--yes', text: 'do not ask for confirmation' }, reasonOption, dryRunOption];
 
-/** Which machines are to do something, and why: of every verb that changes them. */
+/** The node selection and reason, for every command that changes machines. */
 export const machineOptions: readonly OptionSpec[] = [
   { flags: '--on <node>', text: 'select this node (repeatable)', repeatable: true, complete: nodeNames },
   { flags: '--needs <list>', text: 'select all nodes that meet these requirements, as in `run` (repeatable)', repeatable: true },
@@ -38,7 +38,7 @@ export const machineOptions: readonly OptionSpec[] = [
   dryRunOption,
 ];
 
-/** A number of things, from 1 to 1000. */
+/** A count from 1 to 1000. */
 export function parseCount(text: string): Parsed<number> {
   const count = Number(text);
   return /^\d{1,4}$/.test(text) && count >= 1 && count <= 1_000 ? parsed(count) : problem(`'${text}' is not a number from 1 to 1000`);

@@ -1,4 +1,4 @@
-/** The verbs that change machines: what it would mean is shown, the mesh is asked, and each node's turn is told. */
+/** The commands that change machines: they show a preview, request approval, and report each node's result. */
 import type { ActAnswer, ActRequest } from '#agent/features/actions/order.ts';
 import { ACTION_LIMITS as LIMITS } from '#agent/features/actions/limits.ts';
 import { type ActionName, actionOf } from '#agent/features/actions/registry.ts';
@@ -15,7 +15,7 @@ import { MINUTE } from '#core/time/time.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 
 const POLL_MS = 500;
-/** A machine that says that it goes off is gone within this. */
+/** How long a machine may stay online after reporting that it is shutting down. */
 const GONE_MS_MAX = 2 * MINUTE;
 
 interface Plan extends ActAnswer {
@@ -37,7 +37,7 @@ export async function actOnNodes(action: ActionName, invocation: Invocation, con
   return carryOut(client, request, plan, context);
 }
 
-/** `--dry-run`: what would be asked for, and what each node says of it. */
+/** `--dry-run`: prints the request and each node's preview. */
 export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): ExitCode {
   output.line(printable(`Would ${plan.summary}. ${plan.outlook}`), ...plan.targets.map(({ name, text }) => printable(`  ${name}: ${text}`)));
   output.document('dry-run', { would: [plan.summary, ...plan.targets.map(({ name, text }) => `run on ${name}: ${text}`)] });
@@ -63,7 +63,7 @@ export async function preview(client: AgentClient, request: Omit<ActRequest, 'dr
   };
 }
 
-/** What is meant, node by node in the order of their turns. */
+/** Lists the targets in execution order. */
 export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): void {
   const rows = plan.targets.map(({ name, voter, text }, place) => [String(place + 1), printable(name), voter ? 'voter' : '', printable(text)]);
   const table = renderTable(
@@ -74,7 +74,7 @@ export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): v
   output.note(printable(`About to ${plan.summary}. ${plan.outlook}`), ...table);
 }
 
-/** Ask the mesh for exactly what was shown, and follow it to its end. */
+/** Requests exactly the plan that was shown, and waits until it finishes. */
 export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, plan: ActAnswer, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const on = plan.targets.map(({ aid }) => aid);
@@ -85,7 +85,7 @@ export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'd
   try {
     await approved(client, { request: number, value: null }, context, LIMITS.patienceMs);
   } catch (error) {
-    // This very machine goes last, and takes the agent with it.
+    // This machine is the last target, so the agent stops with it.
     if (!isFault(error, 'RN-AGENT-001') || plan.targets.at(-1)?.aid !== self.aid) throw error;
     output.note(
       `Running on ${printable((await client.remote())?.member ?? 'this node')} now. See the result with \`robonet audit ${shortId({ id: number })}\`.`,
@@ -100,7 +100,7 @@ export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'd
   return stays.length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 
-/** Names of those that said that they go, and did not. */
+/** The names of nodes that reported a shutdown but are still online. */
 async function stillThere(client: AgentClient, targets: readonly string[], { signal }: VerbContext): Promise<readonly string[]> {
   const deadline = performance.now() + GONE_MS_MAX;
   for (;;) {

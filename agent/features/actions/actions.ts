@@ -1,4 +1,4 @@
-/** What this machine does in its turn, and what it says of that beforehand. Loaded when somebody first has to do with it. */
+/** Performs and previews actions on this machine. Loaded on first use. */
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { StagingArea } from '#agent/features/files/staging-area.ts';
@@ -19,7 +19,7 @@ import { wordsFault } from './orderable.ts';
 import { type ActionName, actionOf, ACTIONS } from './registry.ts';
 import { restartService } from './services.ts';
 
-/** What an action would mean there: asked by members from T2 on, because it says something about weak points. */
+/** Asks for an action's preview. Requires T2, because a preview reveals weak points. */
 export const LOOK_VERB = 'action.look';
 
 const asked = z.strictObject({ name: z.string().max(32), words: z.array(z.string().max(300)).max(64) });
@@ -31,7 +31,7 @@ export interface ActionsOptions {
   readonly runDirectory: string;
   readonly staging: StagingArea;
   readonly transfers: Transfers;
-  /** Those that this node has named, with their places. */
+  /** The node's named folders and their paths. */
   readonly folders: Readonly<Record<string, string>>;
   readonly machine?: Machine;
 }
@@ -53,7 +53,7 @@ export class Actions {
     };
   }
 
-  /** It is this node's turn: the mesh has approved it, and the node has believed that. */
+  /** Runs this node's step, after the node has verified the approval. */
   async act(operation: string, args: Uint8Array, isAfter: boolean, from: string): Promise<Uint8Array> {
     const action = ACTIONS.find((one) => one.operation === operation);
     if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());
@@ -65,7 +65,7 @@ export class Actions {
     return utf8(isAfter && performer.after !== undefined ? await performer.after() : await performer.act(words, from));
   }
 
-  /** What it would mean here, before anybody is asked for approval. */
+  /** Previews an action on this node, before approval is requested. */
   async look(name: string, words: readonly string[]): Promise<Ready> {
     const action = actionOf(name);
     const fault = action === undefined ? `its agent does not support ${name}` : wordsFault(action, words);
@@ -73,7 +73,7 @@ export class Actions {
     return this.#performers[action.name].look(words);
   }
 
-  /** The same for another member. */
+  /** Previews an action for another member. */
   async answer(body: Uint8Array): Promise<Uint8Array> {
     const { name, words } = decodeMessage(asked, body);
     const { can, text } = await this.look(name, words);
@@ -81,7 +81,7 @@ export class Actions {
   }
 }
 
-/** The question for another member, and its answer. */
+/** The encoding of a preview request and its response. */
 export const lookMessage = {
   question: (name: string, words: readonly string[]): Uint8Array => encodeMessage({ name, words }),
   answer: (bytes: Uint8Array): Ready => decodeMessage(ready, bytes),

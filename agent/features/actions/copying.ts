@@ -1,6 +1,6 @@
 /**
- * What is new in a folder of another node, copied into the folder of the same name here. Both nodes have named theirs in their configuration: nothing else is read, and nothing else written. A file
- * that is there is never touched, so that a copy which was broken off goes on with the next one.
+ * Copies new files from another node's named folder into the local folder of the same name. Only folders named in the configuration are read or written.
+ * Existing files are never touched, so the next copy resumes an interrupted one.
  */
 import { lstatSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -17,7 +17,7 @@ export interface CopyingOptions {
   readonly folders: Readonly<Record<string, string>>;
   readonly transfers: Transfers;
   readonly staging: StagingArea;
-  /** Puts a file that has arrived in its place, with the rights that the agent has given up. */
+  /** Moves a received file into place, which needs privileges the agent has dropped. */
   readonly placer: Performer;
 }
 
@@ -26,7 +26,7 @@ interface Listed {
   readonly size: number;
 }
 
-/** Words: the folder, and the node that it comes from. */
+/** Arguments: the folder's name and the source node. */
 export function copyFolder({ mesh, folders, transfers, staging, placer }: CopyingOptions): Performer {
   const placeOf = (folder: string): string => {
     const path = folders[folder];
@@ -38,7 +38,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
     const to = placeOf(folder);
     const there = new Set(namesIn(to));
     const source = await transfers.list(from, folder);
-    // A clip that was taken while it was being recorded: who is told that all is well deletes the only whole one.
+    // Reports files that were copied while still being written. Otherwise the user might delete the only complete version.
     const short = source.files.filter(({ name, size }) => there.has(name) && (lstatSync(`${to}/${name}`, { throwIfNoEntry: false })?.size ?? size) < size);
     return { to, short, source: source.path, all: source.files.length, fresh: source.files.filter(({ name }) => !there.has(name)) };
   };
@@ -47,7 +47,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
     if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size) throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
     const self = mesh.status().self.aid;
     const { digest, version } = await transfers.digest(from, path);
-    // What an interrupted copy has brought is still there.
+    // Resumes from the bytes an interrupted copy left.
     let offset = staging.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
     for await (const data of transfers.download(from, { path, offset, version })) {
       if (performance.now() > deadline) throw new Fault('RN-FILE-003', `timed out after ${formatBytes(offset)}; the next copy resumes there`);

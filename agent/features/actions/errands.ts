@@ -1,7 +1,7 @@
-/** Verbs that go between a person's terminal and nodes, as data. For a new one the compiler also wants what carries it out (`agent/features/language/do-errand.ts`). */
+/** Declares the commands that move data between the user's terminal and nodes. Each needs an implementation in `agent/features/language/do-errand.ts`. */
 import type { Orderable } from './orderable.ts';
 
-/** Nothing that only a shell would give a meaning: `~`, `*`. */
+/** Excludes characters that need a shell to expand, such as `~` and `*`. */
 const PATH_HERE = /^[\w./][\w./+@=-]{0,299}$/;
 const PATH_THERE = /^(?=.{2,300}$)(\/[\w.+@=-]+)+$/;
 
@@ -46,5 +46,4 @@ export const ERRANDS = [
   },
 ] as const satisfies readonly Orderable[];
 
-/** The name of an errand. */
 export type ErrandName = (typeof ERRANDS)[number]['name'];

@@ -49,17 +49,17 @@ export async function putFile(invocation: Invocation, context: VerbContext): Pro
   }
 }
 
-/** A file here, and its place on nodes. */
+/** A local file and its destination on nodes. */
 interface Push extends Omit<ActRequest, 'action' | 'words'> {
   readonly from: string;
   readonly path: string;
   /** For a bundle: how the node unpacks it (placing.ts). */
   readonly unpack?: string;
-  /** Between showing it and doing it; rejects where it is to be left. */
+  /** Called between the preview and the upload; rejects to cancel. */
   readonly confirm?: () => Promise<void>;
 }
 
-/** Shown, brought, and put in its place when the mesh has approved it. */
+/** Previews, uploads, and installs the file once the mesh has approved. */
 export async function pushFile(client: AgentClient, { from, path, needs, on, reason, dryRun, confirm, unpack }: Push, context: VerbContext): Promise<ExitCode> {
   const file = await open(from, 'r').catch(unusable);
   try {
@@ -102,7 +102,7 @@ function rethrowWithNextStep(error: unknown): never {
   throw new Fault('RN-ACT-001', error.message, { next, cause: error });
 }
 
-/** Bring it there; what is there already is not sent again. */
+/** Uploads the file, skipping the bytes the node already has. */
 async function bring(
   client: AgentClient,
   { aid, name }: { readonly aid: string; readonly name: string },

@@ -1,18 +1,18 @@
-/** Bounds of what machines do with the approval of the mesh. */
+/** Limits of approved actions. */
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const ACTION_LIMITS = {
-  /** How long a node may take to say what an action would mean there; then it is said that it did not. */
+  /** How long a node may take to preview an action; then the preview is reported as missing. */
   lookMsMax: 20 * SECOND,
-  /** A voter waits so long for enough others to be there before it goes down; then it does not. */
+  /** How long a voter waits for enough other voters to be online before it goes down; then its step fails. */
   quorumMsMax: 90 * SECOND,
-  /** A machine that still runs so long after it was told to reboot has failed to. */
+  /** A reboot has failed if the machine is still running after this long. */
   downMsMax: 5 * MINUTE,
-  /** What restarting a service may take, and how long it has to run afterwards before it counts as running. */
+  /** How long a service restart may take, and how long the service must then stay up. */
   serviceMsMax: 3 * MINUTE,
   steadyMs: 2 * SECOND,
-  /** What installing updates may take on one machine. */
+  /** How long a package update may take on one machine. */
   packagesMsMax: 45 * MINUTE,
-  /** `robonet` waits so long for the next sign of a machine that has its turn; then it names it. */
+  /** How long `robonet` waits for progress from the current target before reporting it. */
   patienceMs: 15 * MINUTE,
 } as const;

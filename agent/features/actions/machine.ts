@@ -1,4 +1,4 @@
-/** What actions use of the machine: its programs, and what tells one boot from another. */
+/** The machine as actions see it: running programs, and identifying the current boot. */
 import { existsSync } from 'node:fs';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -6,7 +6,7 @@ import { bootOfMachine, startTimeOf } from '#mesh/driver/state-lock.ts';
 
 /** How a program ended. */
 export interface Ran {
-  /** Null where it could not be started, or was ended by its time. */
+  /** Null if the program could not start or timed out. */
   readonly code: number | null;
   readonly text: string;
 }
@@ -14,15 +14,14 @@ export interface Ran {
 export interface Machine {
   readonly hasSystemd: boolean;
   readonly boot: string;
-  /** Run a program to its end; its words are read by no shell. */
+  /** Runs a program to completion, without a shell. */
   run(command: readonly string[], timeoutMs: Millis): Promise<Ran>;
 }
 
-/** This one. */
 export function thisMachine(): Machine {
   return {
     hasSystemd: existsSync('/run/systemd/system'),
-    // A container has the kernel of its host, and a first process of its own.
+    // A container shares its host's kernel but has its own process 1.
     boot: `${bootOfMachine()} ${startTimeOf(1) ?? ''}`,
     run: async (command, timeoutMs) => {
       const { code, stdout, stderr } = await outputOf(command, timeoutMs);
@@ -31,7 +30,7 @@ export function thisMachine(): Machine {
   };
 }
 
-/** The line of a program's output that says most: its last. */
+/** The last line of a program's output, usually the most informative. */
 export function lastLine(text: string): string {
   return text.trim().split('\n').at(-1)?.trim() ?? '';
 }

@@ -1,4 +1,4 @@
-/** Asking the mesh for an action: which nodes are meant, what it would mean on each, in which order they take their turns. */
+/** Plans and requests an action: selects the targets, previews it on each, and orders them. */
 import { select } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -13,43 +13,43 @@ import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { wordsFault } from './orderable.ts';
 import { type Action, type ActionName, actionOf, ACTIONS } from './registry.ts';
 
-/** What a person asks for. */
+/** The user's request. */
 export interface ActRequest {
   readonly action: string;
   readonly words: readonly string[];
   readonly needs: string;
-  /** Nodes by name; empty for all that have what is needed. */
+  /** Node names; empty selects all nodes that meet `needs`. */
   readonly on: readonly string[];
   readonly reason: string;
   readonly dryRun: boolean;
   readonly unattended?: boolean | undefined;
 }
 
-/** One node that is meant. */
+/** One target node. */
 export interface ActTarget {
   readonly aid: string;
   readonly name: string;
   readonly voter: boolean;
-  /** What it would mean there, by its own word. */
+  /** The node's own preview. */
   readonly text: string;
 }
 
-/** What is asked of the mesh, or would be. */
+/** The request that was made, or would be in a dry run. */
 export interface ActAnswer {
   readonly action: string;
   readonly what: string;
   readonly risk: string;
-  /** In the order of their turns. */
+  /** In execution order. */
   readonly targets: readonly ActTarget[];
-  /** Meant, and left out. */
+  /** Selected nodes that were skipped. */
   readonly left: readonly { readonly name: string; readonly why: string }[];
-  /** Approvals that it takes, of so many voters, and whether a person's must be among them. */
+  /** The approvals needed, the number of voters, and whether a person must approve. */
   readonly needed: number | null;
   readonly voters: number;
   readonly person: boolean;
   /** A shutdown of every online voter. */
   readonly wholeMesh?: boolean;
-  /** Number of the request; null for a dry run. */
+  /** The request ID; null for a dry run. */
   readonly request: string | null;
 }
 
@@ -64,7 +64,7 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
   const looks = await Promise.all(select(status, { needs, on }).map(async (node) => ({ node, ...(await lookAt(node, mesh, actions, action, words)) })));
   const able = looks.filter(({ can }) => can);
   const left = looks.filter(({ can }) => !can).map(({ node, text }) => ({ name: node.name, why: text }));
-  // Who was named is meant; of all that fit, those that can.
+  // Every named node must be able to run it. With a selector, nodes that cannot are skipped.
   if (left.length > 0 && (on.length > 0 || able.length === 0)) throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
   if (able.length > APPROVAL_LIMITS.targetsMax)
     throw new Fault('RN-ACT-001', `${String(able.length)} nodes are selected; the limit for one request is ${String(APPROVAL_LIMITS.targetsMax)}`, {
@@ -98,7 +98,7 @@ export async function order(mesh: Mesh, actions: Actions, { action: typed, words
   return { ...plan, request };
 }
 
-/** Who matters least to the mesh goes first: what is wrong with the command shows there. This node goes last, because a person waits at it. */
+/** The least important nodes go first, so that a faulty command fails there. This node goes last, because the user is waiting on it. */
 function turnOf({ self, leader, voter }: NodeView): number {
   return self ? 3 : leader ? 2 : voter ? 1 : 0;
 }
@@ -116,7 +116,7 @@ async function lookAt(
     return lookMessage.answer(await mesh.request(node.aid, LOOK_VERB, lookMessage.question(name, words), LIMITS.lookMsMax));
   } catch (error) {
     if (!isFault(error)) throw error;
-    // One that does not know this node well yet keeps silent, and can do it all the same: it believes the mesh.
+    // A node that does not trust this one yet refuses the preview, but still runs an approved action.
     return { can: true, text: `could not be checked (${error.message})` };
   }
 }

@@ -1,41 +1,41 @@
-/** The declaration of a verb that has machines do something: what it takes, gives, needs and risks. Pure. */
+/** Declares a command that makes machines act: its input, result, requirements and risk. Pure. */
 import { type OperationName, operationOf, type Risk } from '#mesh/approvals/catalogue.ts';
 
 export interface Orderable {
   readonly name: string;
-  /** What the mesh approves; it has the class of risk. Null for what takes no more rights than everybody on that machine has. */
+  /** The operation that the mesh approves, which sets the risk class. Null if the command needs no privileges. */
   readonly operation: OperationName | null;
   readonly summary: string;
-  /** What it is told besides the nodes; null for nothing. */
+  /** Its arguments besides the nodes; null if it has none. */
   readonly input: {
     readonly form: string;
     readonly text: string;
-    /** Of each word; the last one also of all further ones. */
+    /** One pattern per argument; the last also applies to any further arguments. */
     readonly patterns: readonly RegExp[];
     readonly wordsMin: number;
     readonly wordsMax: number;
   } | null;
   /** What a machine must have. */
   readonly needs: string;
-  /** The part of that which nodes announce, as `--needs` takes it; `*` is its first word. */
+  /** The requirement as a `--needs` term; `*` stands for the first argument. */
   readonly term?: string;
-  /** When it counts as done, and what comes back. */
+  /** When it counts as done, and what it returns. */
   readonly done: string;
-  /** It takes files from the terminal that orders it, or brings something there: no schedule can keep it. */
+  /** It exchanges files with the user's terminal, so it cannot be scheduled. */
   readonly isErrand?: true;
 }
 
-/** Its class of risk. */
+/** Its risk class. */
 export function riskOf({ operation }: Orderable): Risk {
   return operationOf(operation ?? '')?.risk ?? 'none';
 }
 
-/** What nodes must have announced to be given it with these words. */
+/** The `--needs` terms that targets must meet for these arguments. */
 export function termsFor({ term }: Orderable, [first = '']: readonly string[]): readonly string[] {
   return term === undefined ? [] : [term.replace('*', () => first)];
 }
 
-/** What is wrong with the words of an action; checked where it is asked for, and again by every machine that is to act. */
+/** Validates an action's arguments. Runs on the requesting node and again on every target. */
 export function wordsFault({ name, input }: Orderable, words: readonly string[]): string | undefined {
   if (input === null) return words.length === 0 ? undefined : `${name} takes no arguments`;
   if (words.length < input.wordsMin) return `${name} takes ${input.form}`;

@@ -1,6 +1,5 @@
 /**
- * Installing updates of packages with apt. The work stands on its own feet, outside of the agent: one of the packages may be the agent's, which then starts again and finds out
- * here what became of it.
+ * Updates packages with apt. The update runs outside the agent, because it may replace the agent's own package; the restarted agent then reads the result here.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +14,7 @@ import { pause, type Performer } from './performer.ts';
 const NAMES_SHOWN = 5;
 const POLL_MS = SECOND / 2;
 const START_MS_MAX = 30 * SECOND;
-/** Questions of packages are answered as their makers did; a file that the owner changed stays. */
+/** Takes the default answer to package prompts, and keeps configuration files that the owner changed. */
 const APT = ['-q', '-y', '-o', 'DPkg::Lock::Timeout=600', '-o', 'Dpkg::Options::=--force-confdef', '-o', 'Dpkg::Options::=--force-confold'];
 /** Without the error mode, apt exits with 0 when a source is unreachable. The log is parsed, so it must be in English. */
 const SCRIPT = `export LC_ALL=C.UTF-8 LANGUAGE=; cd "$1" && shift && echo $$ >pid && { apt-get -q update -o APT::Update::Error-Mode=any && apt-get "$@"; } >log 2>&1 </dev/null; echo $? >code.new && mv code.new code`;
@@ -25,7 +24,7 @@ function commandOf(packages: readonly string[]): readonly string[] {
   return packages.length === 0 ? ['upgrade', '--with-new-pkgs'] : ['install', '--only-upgrade', '--no-remove', '--', ...packages];
 }
 
-/** `folder`: where the work writes how far it is; gone with the next boot. */
+/** `folder` holds the progress files and is cleared at boot. */
 export function updatePackages({ run, hasSystemd }: Machine, folder: string): Performer {
   const read = (name: string): string | null => (existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8').trim() : null);
   const follow = async (): Promise<string> => {
@@ -38,7 +37,7 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
         throw new Fault('RN-ACT-003', `apt exited with code ${code}: ${log.split('\n').find((line) => line.startsWith('E:')) ?? lastLine(log)}`);
       const pid = read('pid');
       const ageMs = performance.now() - beganAt;
-      // Looked at once more: it may have ended between the two looks.
+      // Reads the exit code again: the update may have finished between the two checks.
       if ((pid === null ? ageMs > START_MS_MAX : !existsSync(`/proc/${pid}`)) && read('code') === null)
         throw new Fault('RN-ACT-003', 'the package update was interrupted');
       if (ageMs > LIMITS.packagesMsMax) throw new Fault('RN-ACT-003', 'the updates are still being installed');

@@ -1,22 +1,21 @@
-/** One action as a machine carries it out. */
 import { setTimeout } from 'node:timers/promises';
 
-/** What it would mean here, before anybody is asked for approval. */
+/** An action's preview on this node, before approval is requested. */
 export interface Ready {
   readonly can: boolean;
   readonly text: string;
 }
 
-/** Each resolves with words for people, or rejects with a fault: nothing is called done that was not seen to be. */
+/** Implements one action. Each method resolves with a message for the user or rejects with a fault. Success is reported only after it has been verified. */
 export interface Performer {
   look(words: readonly string[]): Promise<Ready>;
-  /** `from`: the member that asked the mesh for it. */
+  /** `from` is the member that made the request. */
   act(words: readonly string[], from: string): Promise<string>;
-  /** What became of it where an earlier run of the agent has begun it. */
+  /** Determines the result of an action that an earlier run of the agent started. */
   readonly after?: () => Promise<string>;
 }
 
-/** A pause that keeps no process alive. */
+/** A delay that does not keep the process alive. */
 export async function pause(ms: number): Promise<void> {
   await setTimeout(ms, undefined, { ref: false });
 }

@@ -1,7 +1,7 @@
 /**
- * Putting a file that has been brought where it belongs. That takes rights which the agent has given up, so a small script has them: it follows no link, checks the whole file again where it will
- * stay, and exchanges it in one step. Who owned the old one owns the new one. The folder may be anybody's, who exchanges names in it meanwhile: so the script stands in the folder, makes a
- * file that was not there, and touches nothing but that open file.
+ * Installs an uploaded file. This needs privileges the agent has dropped, so a small script does it. The script follows no links, verifies the file again at
+ * its destination, replaces the old file atomically and keeps its owner. The folder's owner could swap names meanwhile, so the script enters the folder,
+ * creates a new file and uses only that open file.
  */
 import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -76,8 +76,8 @@ done
 no "the upload is malformed"`;
 
 /**
- * Words: the path, the checksum, and the mode of a new file; with `new` after them, nothing is replaced. For a bundle (bundle.ts) the
- * mode is `files`, or `folder:NAME` with the name to use inside an existing folder.
+ * Arguments: the path, the checksum, and the mode of a new file; a trailing `new` forbids replacing a file. For a bundle (bundle.ts) the mode is `files`, or
+ * `folder:NAME` with the name to use inside an existing folder.
  */
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<Ran> => {

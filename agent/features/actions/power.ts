@@ -1,4 +1,4 @@
-/** Rebooting this machine, and switching it off. A voter goes only while enough others stay. */
+/** Reboots or shuts down this machine. A voter goes down only if the quorum survives. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -14,7 +14,7 @@ import { pause, type Performer, type Ready } from './performer.ts';
 
 const POLL_MS = SECOND / 2;
 const COMMAND_MS_MAX = 60 * SECOND;
-/** How long a machine that goes off waits for the log to have its word. */
+/** How long a machine waits for its outcome to reach the log before it powers off. */
 const TOLD_MS_MAX = 30 * SECOND;
 
 /** Time for every node and the waiting command to learn that the shutdown of the mesh is complete. */
@@ -22,7 +22,7 @@ const SETTLE_MS = 3 * SECOND;
 
 type Mesh = Pick<MeshNode, 'status' | 'record'>;
 
-/** Why this node cannot go now; undefined where it can. Of one or two voters a person has decided that it may. */
+/** Why this node cannot go down now, or undefined. With one or two voters, the person who approved has accepted the outage. */
 export function quorumFault({ mesh, nodes }: Pick<StatusView, 'mesh' | 'nodes'>): string | undefined {
   const voters = nodes.filter(({ voter }) => voter);
   if (mesh === null || voters.length <= 2 || !voters.some(({ self }) => self)) return undefined;
@@ -32,7 +32,7 @@ export function quorumFault({ mesh, nodes }: Pick<StatusView, 'mesh' | 'nodes'>)
     : `without this node only ${String(others)} of ${String(voters.length)} voters would be online, and quorum needs ${String(mesh.quorum)}`;
 }
 
-/** One after the other: the voter before this one may still be on its way back. */
+/** Waits, because the previous voter may still be rebooting. */
 async function quorumStays(mesh: Mesh): Promise<void> {
   const deadline = performance.now() + LIMITS.quorumMsMax;
   for (;;) {
@@ -52,7 +52,7 @@ async function look({ run, hasSystemd }: Machine, program: 'reboot' | 'poweroff'
   return { can: true, text: `up for ${up}${isOnlyVoter ? '; the only voter: the mesh is read-only while it is offline' : ''}` };
 }
 
-/** `note`: a file that outlives the reboot. */
+/** `note` is a file that survives the reboot. */
 export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
   return {
     look: () => look(machine, 'reboot', mesh),
@@ -60,7 +60,7 @@ export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
       await quorumStays(mesh);
       replaceFile(note, utf8(machine.boot), 0o600);
       const { code, text } = await machine.run(machine.hasSystemd ? ['systemctl', 'reboot'] : ['reboot'], COMMAND_MS_MAX);
-      // What is ended before it could say that all is well was ended by the reboot itself.
+      // A null exit code means that the reboot itself killed the command.
       const isTold = code === 0 || code === null;
       if (isTold) await pause(LIMITS.downMsMax);
       rmSync(note, { force: true });

@@ -1,11 +1,11 @@
-/** Everything that a person can have machines do with the approval of the mesh, as data. For a new one the compiler also wants what performs it (`actions.ts`). */
+/** Declares every action that machines perform with the mesh's approval. Each needs an implementation in `actions.ts`. */
 import type { OperationName } from '#mesh/approvals/catalogue.ts';
 import type { Orderable } from './orderable.ts';
 
-/** The declaration of an action; its name is also a verb of `robonet`. */
+/** An action's declaration. Its name is also a `robonet` command. */
 export interface Action extends Orderable {
   readonly operation: OperationName;
-  /** Another verb leads to it, and brings its words. */
+  /** It has no command of its own; another command supplies its arguments. */
   readonly isPart?: true;
 }
 
@@ -30,7 +30,7 @@ export const ACTIONS = [
     name: 'restart-service',
     operation: 'service-restart',
     summary: 'restart a system service on nodes, one at a time',
-    // Never an option of a program.
+    // The pattern excludes anything that looks like an option.
     input: { form: '<service>', text: 'a systemd unit name, such as nginx', patterns: [/^[A-Za-z0-9_][A-Za-z0-9:_.@\\-]{0,127}$/], wordsMin: 1, wordsMax: 1 },
     needs: 'a running service of this name',
     done: 'the service has restarted and stays up for a few seconds',
@@ -39,7 +39,7 @@ export const ACTIONS = [
     name: 'update-packages',
     operation: 'package-update',
     summary: 'install package updates on nodes, one at a time',
-    // To apt, a name with a minus behind it is a package to remove.
+    // apt treats a name with a trailing minus as a package to remove.
     input: {
       form: '[packages...]',
       text: 'a package name (default: all packages with updates)',
@@ -77,10 +77,8 @@ export const ACTIONS = [
   },
 ] as const satisfies readonly Action[];
 
-/** The name of an action. */
 export type ActionName = (typeof ACTIONS)[number]['name'];
 
-/** The action of this name. */
 export function actionOf(name: string): (Action & { readonly name: ActionName }) | undefined {
   return ACTIONS.find((action) => action.name === name);
 }

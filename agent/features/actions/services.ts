@@ -1,4 +1,4 @@
-/** Restarting a service of this machine: one that runs, and that still runs a moment later. */
+/** Restarts a running service and checks that it stays up. */
 import { existsSync } from 'node:fs';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -8,7 +8,7 @@ import { pause, type Performer, type Ready } from './performer.ts';
 
 const LOOK_MS_MAX = 10 * SECOND;
 const POLL_MS = SECOND / 2;
-/** The agent would end over its own turn. */
+/** Restarting the agent would interrupt its own step. */
 const OWN = 'robonet.service';
 
 export function restartService(machine: Machine): Performer {
@@ -29,7 +29,7 @@ function bySystemd({ run }: Machine): Performer {
     const active = state.get('ActiveState') ?? 'unknown';
     if (unit === OWN) return { can: false, text: 'restart the agent with `robonet agent stop` and `robonet agent start` instead' };
     if (state.get('LoadState') !== 'loaded') return { can: false, text: `${unit} is not installed` };
-    // Starting what does not run is another command: some services are there to switch the machine off.
+    // Never starts an inactive service: some services power the machine off.
     if (active === 'inactive') return { can: false, text: `${unit} is not running` };
     return { can: true, text: `${unit} is ${active} (${state.get('SubState') ?? '-'})` };
   };
@@ -55,7 +55,7 @@ function bySystemd({ run }: Machine): Performer {
   };
 }
 
-/** Where something else runs the machine: the scripts of its services. */
+/** Uses init scripts on machines without systemd. */
 function byScript({ run }: Machine): Performer {
   const scriptOf = (name = ''): string => `/etc/init.d/${name.replace(/\.service$/, '')}`;
   const look = async (script: string): Promise<Ready> => {

@@ -127,7 +127,6 @@ export async function cancel(client: AgentClient, request: string, admin: Admin 
   return `The cancellation of ${id} is not in the log yet. The agent keeps sending it; check with \`robonet requests\`.`;
 }
 
-/** What people type. */
 export function shortId({ id }: Pick<CommandView, 'id'>): string {
   return id.slice(0, 8);
 }
@@ -144,7 +143,7 @@ function progressWords(view: CommandView): string {
   return printable(view.waitingFor == null ? `${done} Running on ${nextOf(view) ?? '-'}.` : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`);
 }
 
-/** Commands that wait or run, as a table. */
+/** A table of pending and running commands. */
 export function commandTable(commands: readonly CommandView[], dim: (text: string) => string): readonly string[] {
   const rows = commands.map((view) => [
     shortId(view),

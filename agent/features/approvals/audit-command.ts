@@ -1,6 +1,6 @@
 /**
- * `audit`: the mesh's log read from its first entry by this program itself, which believes neither the agent nor a file: the
- * signatures say who asked, approved and did what.
+ * `robonet audit`: verifies the mesh log from its first entry, trusting neither the agent nor a file. The signatures show who requested, approved and ran each
+ * command.
  */
 import { writeFileSync } from 'node:fs';
 import * as z from 'zod';
@@ -24,7 +24,6 @@ const LOG_BYTES_MAX = 64 * 1024 * 1024;
 const WHAT_CHARACTERS_MAX = 72;
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
-/** `robonet audit [REQUEST]`. */
 export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [from, to] = [invocation.text('verify'), invocation.text('export')];
   if (from !== undefined && to !== undefined) throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
@@ -98,7 +97,7 @@ function shortened(text: string): string {
   return text.length > WHAT_CHARACTERS_MAX ? `${text.slice(0, WHAT_CHARACTERS_MAX - 1)}…` : text;
 }
 
-/** The path of one command: asked, approved, done. */
+/** One command's history: request, approvals and outcomes. */
 function closeUp(view: CommandView): readonly string[] {
   const { by, reason, decisions, outcomes, entries, phase } = view;
   const said = decisions.map(({ name, approves, person, why }) => [

@@ -1,4 +1,4 @@
-/** What has become of a command that took approval, in words. Pure. */
+/** Describes the state of a high-risk command. Pure. */
 import { printable } from '#core/terminal/table.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
@@ -12,7 +12,7 @@ export function nextOf({ targets, outcomes }: CommandView): string | undefined {
   return targets.find(({ aid }) => !outcomes.some((outcome) => outcome.aid === aid))?.name;
 }
 
-/** Why nothing, or not all, has come of it. */
+/** Why the command failed or only partly succeeded. */
 export function failureWords(view: CommandView): string {
   if (view.cancelledBy != null) {
     const done = view.outcomes.length === 0 ? '' : `; done on ${view.outcomes.map(({ name }) => name).join(', ')}`;

@@ -1,4 +1,4 @@
-/** `drill`: trying out what takes approval, with a command that changes nothing. */
+/** `robonet drill`: exercises the approval process with a command that changes nothing. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -6,7 +6,6 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { approved, dryRun, shortId } from './approval.ts';
 
-/** `robonet drill [NODE…]`. */
 export async function drill(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal: context.signal });

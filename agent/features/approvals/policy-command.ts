@@ -1,4 +1,4 @@
-/** `policy`: what the mesh demands before it lets machines in and lets commands run. */
+/** `robonet policy`: the mesh's rules for admitting nodes and approving commands. */
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -10,7 +10,6 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { ADMIN_QUORUM, commandNameOf, LOG_QUORUM, OPERATIONS } from '#mesh/approvals/catalogue.ts';
 
-/** `robonet policy`. */
 export async function showPolicy(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const policy = await clientFor(invocation).call('policy', {}, { signal });
   output.document('policy', policy);
@@ -36,7 +35,6 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   return undefined;
 }
 
-/** `robonet policy quorum COMMAND COUNT`. */
 export async function setQuorum(invocation: Invocation, context: VerbContext, parse: (text: string) => Parsed<number | null>): Promise<undefined> {
   const typed = invocation.argument(0) ?? '';
   const count = parse(invocation.argument(1) ?? '');
@@ -62,7 +60,6 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
   return undefined;
 }
 
-/** `robonet policy admission MODE`. */
 export async function setAdmission(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const admission = ADMISSION_MODES.find((mode) => mode === invocation.argument(0));
   if (admission === undefined) throw new Fault('RN-CLI-001', `'${invocation.argument(0) ?? ''}' is not one of ${ADMISSION_MODES.join(', ')}`);

@@ -9,7 +9,7 @@ import { parsed, type Parsed } from '#core/terminal/parsed.ts';
 
 const meshNames = completer(async (client) => (await client.call('federation', {}, COMPLETION)).sites.map(({ name }) => name));
 
-/** What other meshes may be allowed: two rights, and the jobs that this release does for others. */
+/** What other meshes can be granted: two rights, and the jobs that this release offers. */
 const RIGHTS = ['capability', 'command', 'drill', 'transit'] as const;
 const BORDER_PORT_DEFAULT = 7_412;
 

@@ -8,14 +8,14 @@ import { JOB_NAME } from '#mesh/federation/message.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
-/** A request to another mesh; its result as text. */
+/** A request to another mesh, with its result as text. */
 export type AskedAnswer = Omit<AskedView, 'result'> & {
   readonly result: string | null;
-  /** Of a command that has ended; its output is the result. */
+  /** Set for a finished command, whose output is the result. */
   readonly command: { readonly exitCode: number; readonly stderr: string; readonly moreBytes: number } | null;
 };
 
-/** Other meshes. */
+/** The federation status that the API returns. */
 export type FederationAnswer = Omit<FederationView, 'asked'> & { readonly asked: readonly AskedAnswer[] };
 
 export const contract = {

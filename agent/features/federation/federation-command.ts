@@ -1,4 +1,4 @@
-/** `federation`: other meshes, their rights here, and what they do for this one. */
+/** `robonet federation`: other meshes, their rights here, and requests to them. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
@@ -17,7 +17,6 @@ const QUIET_MS = 1_500;
 
 type Site = FederationAnswer['sites'][number];
 
-/** `robonet federation`. */
 export async function showFederation(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const view = await clientFor(invocation).call('federation', {}, { signal });
   output.document('federation', view);
@@ -61,7 +60,6 @@ function capabilityWords(capability: NonNullable<Site['live']>['capability']): s
   return `${String(cores)} cores, ${formatBytes(memoryBytes)}${gpus === 0 ? '' : `, ${String(gpus)} GPU`}`;
 }
 
-/** `robonet federation card`. */
 export async function showCard(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const doors = invocation.texts('door');
@@ -83,7 +81,6 @@ function rightsOf(typed: string, rights: readonly string[]): readonly string[] {
   throw new Fault('RN-CLI-001', `'${printable(wrong)}' is not one of ${rights.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
 }
 
-/** `robonet federation add CARD`. */
 export async function addMesh(invocation: Invocation, context: VerbContext, rights: readonly string[]): Promise<undefined> {
   const exports = rightsOf(invocation.text('allow') ?? '', rights);
   const client = clientFor(invocation);
@@ -103,7 +100,6 @@ async function otherOwnersStep(client: AgentClient, doors: readonly string[], si
   return `The meshes connect once both have added each other: the other owner ${step}.`;
 }
 
-/** `robonet federation allow MESH RIGHTS`. */
 export async function allowMesh(invocation: Invocation, context: VerbContext, rights: readonly string[]): Promise<undefined> {
   const exports = rightsOf(invocation.argument(1) ?? '', rights);
   const client = clientFor(invocation);
@@ -139,7 +135,6 @@ async function knownSite(client: AgentClient, name: string, signal: AbortSignal)
   throw new Fault('RN-MESH-082', `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
 }
 
-/** `robonet federation remove MESH`. */
 export async function removeMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const { name, fingerprint, waiting } = await knownSite(client, invocation.argument(0) ?? '', context.signal);
@@ -185,7 +180,6 @@ export async function runJob(invocation: Invocation, context: VerbContext): Prom
   return say(asked, context);
 }
 
-/** `robonet federation result REQUEST`. */
 export async function showResult(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   return say(await clientFor(invocation).call('federation-result', { request: invocation.argument(0) ?? '' }, { signal: context.signal }), context);
 }

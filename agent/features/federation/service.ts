@@ -1,4 +1,4 @@
-/** Other meshes, for the command line; and what the machines of this mesh do for them. */
+/** The federation API, and the jobs that this mesh runs for other meshes. */
 import type { TasksInterface } from '#agent/features/tasks/contract.ts';
 import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -11,7 +11,7 @@ import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { aidText, fingerprintOf, parseAid } from '#mesh/hcth/identity-text.ts';
 import type { AskedAnswer } from './contract.ts';
 
-/** The job that takes words, and runs them as nobody, within limits (agent/features/tasks). */
+/** The job that runs a command as `nobody`, with resource limits (agent/features/tasks). */
 const COMMAND = 'command';
 const TASK_DIGITS = 16;
 const DRILL_VERB = 'site.drill';
@@ -64,10 +64,7 @@ function answerOf({ result, ...asked }: AskedView): AskedAnswer {
   };
 }
 
-/**
- * Jobs that other meshes may be allowed. The gateway gives them to whichever machine can; which one that is stays inside, and
- * one that fails is replaced by the next.
- */
+/** Offers the jobs that other meshes can be granted. The gateway picks any capable machine without revealing which, and tries the next if one fails. */
 function offerJobs(node: MeshNode, tasks: TasksInterface): void {
   node.federation.offer(COMMAND, async (body, { id, mayHaveBegun }) => {
     const command = decodeSiteCommand(body);
@@ -86,7 +83,7 @@ function offerJobs(node: MeshNode, tasks: TasksInterface): void {
         if (!(error instanceof Fault)) throw error;
       }
     }
-    // Where no other machine answers, this one has had its turn by now.
+    // If no other machine responded, this one has run the drill itself.
     return utf8(`a drill, ${(performance.now() - beganAt).toFixed(0)} ms`);
   });
 }

@@ -7,7 +7,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** `attic:/etc/motd`; no node in front of a path alone. */
+/** Parses `attic:/etc/motd`. A plain path has no node. */
 export function placeOf(text = ''): { readonly node: string | null; readonly path: string } {
   const [, node, path] = /^([^/:]+):(\/.*)$/.exec(text) ?? [];
   if (node !== undefined && path !== undefined) return { node, path: normalize(path) };

@@ -1,34 +1,34 @@
-/** Bounds of files that go from node to node. */
+/** Limits of file transfers between nodes. */
 import { DAY, MINUTE } from '#core/time/time.ts';
 
 export const FILE_LIMITS = {
-  /** Bytes of one piece between members that trust each other; of what one sends that is known a little (T1), and one that is new. */
+  /** The chunk size in bytes for trusted members, for T1 members, and for newcomers. */
   pieceBytesMax: 192 * 1024,
   pieceBytesKnown: 60_000,
   pieceBytesNewcomer: 3_000,
   /** The largest file; a larger one is refused before anything is sent. */
   fileBytesMax: 4 * 1024 * 1024 * 1024,
-  /** Files that wait on a node for the approval of the mesh, together; more are refused. */
+  /** The total size of uploads awaiting approval on one node; more are refused. */
   waitingBytesMax: 4 * 1024 * 1024 * 1024,
-  /** How many they may be; more are refused. */
+  /** The number of uploads awaiting approval; more are refused. */
   waitingFilesMax: 64,
-  /** What is left free of a disk, whatever is brought. */
+  /** The share of the disk that uploads always leave free. */
   freeShareMin: 0.1,
-  /** One that nobody has approved by then is deleted. */
+  /** An upload that is not approved within this time is deleted. */
   waitingMsMax: DAY,
-  /** A link that breaks is waited for so long; then what was begun is given up. */
+  /** How long a transfer waits for a broken link before giving up. */
   patienceMs: MINUTE,
-  /** What it may take to read a whole file for its checksum. */
+  /** How long computing a file's checksum may take. */
   digestMsMax: 10 * MINUTE,
-  /** Files of a named folder that are looked at; where there are more, the others are not copied, and that is said. */
+  /** Files listed from one named folder; the rest are not copied, and the result says so. */
   listedFilesMax: 20_000,
   /** Files and folders in one `file put`; more are refused before anything is sent. */
   putEntriesMax: 2_000,
-  /** What a file takes in a list beside its name. */
+  /** The bytes that a listing entry takes besides its name. */
   listedBytes: 24,
-  /** How long one copy of a folder may take; what is left then comes with the next one. */
+  /** How long one folder copy may take; the next copy transfers the rest. */
   copyMsMax: 45 * MINUTE,
-  /** Files that are told of by name. */
+  /** Copied files that the result lists by name. */
   copiesNamedMax: 20,
   /** Characters of a path. */
   pathCharactersMax: 300,

@@ -1,19 +1,18 @@
-/** What lies in a folder that this node has named for others: plain files, no hidden ones, no folders. */
+/** Lists a named folder: regular files only, without hidden files or subfolders. */
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 
-/** A file of the folder. */
 export interface ListedFile {
   readonly name: string;
   readonly size: number;
 }
 
-/** Names that can be passed on; others are left where they are. */
+/** Names that can be transferred; other files are skipped. */
 export const LISTED_NAME = /^[^./\\\p{Cc}][^/\\\p{Cc}]{0,199}$/u;
 
-/** In the order of their names, from behind one on, as many as fit into an answer. */
+/** The files after `after`, sorted by name, as many as fit into `bytesMax`. */
 export function listFolder(path: string, after: string, bytesMax: number): { readonly files: ListedFile[]; readonly isEnd: boolean } {
   const names = namesOf(path)
     .filter((name) => name > after)
@@ -24,7 +23,7 @@ export function listFolder(path: string, after: string, bytesMax: number): { rea
     bytes += Buffer.byteLength(name) + LIMITS.listedBytes;
     if (bytes > bytesMax) return { files, isEnd: false };
     const stats = lstatSync(join(path, name), { throwIfNoEntry: false });
-    // One that went meanwhile is not there.
+    // Skips a file that was deleted meanwhile.
     if (stats !== undefined) files.push({ name, size: stats.size });
   }
   return { files, isEnd: true };

@@ -1,6 +1,6 @@
 /**
- * Files that everybody on this machine may read, for whoever asks from elsewhere: the agent has more rights than that, so it looks at every folder on the way by itself. Each is opened in
- * the one before it, and no link is followed: nobody can exchange a folder meanwhile.
+ * Opens world-readable files for remote readers. The agent has more rights than they do, so it checks every folder on the path itself. Each folder is opened
+ * relative to its parent without following links, so none can be swapped meanwhile.
  */
 import { closeSync, constants, fstatSync, openSync, read, readSync, type Stats } from 'node:fs';
 import { promisify } from 'node:util';
@@ -11,7 +11,7 @@ import { hostPath } from './host-path.ts';
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
 export const EVERYBODY_ENTERS = 0o001;
 export const EVERYBODY_READS = 0o004;
-/** No stored files: what the kernel tells there depends on who asks. */
+/** Kernel file systems, whose contents depend on who reads them. */
 export const KERNEL = new Set(['proc', 'sys', 'dev']);
 
 const READ_BYTES = 2 * STREAM_LIMITS.chunkBytes;
@@ -48,7 +48,7 @@ export function fileChanged(path: string): Fault {
   return new Fault('RN-FILE-003', `${path} was changed while it was read`);
 }
 
-/** Work on an open file; a fault where it cannot be had. */
+/** Runs `work` on the open file. Throws a fault if the file cannot be served. */
 export async function withPublicFile<Value>(path: string, work: (fd: number, stats: Stats) => Promise<Value> | Value): Promise<Value> {
   const fd = openPublic(path);
   try {
@@ -58,12 +58,11 @@ export async function withPublicFile<Value>(path: string, work: (fd: number, sta
   }
 }
 
-/** What tells one state of a file from another. */
+/** A string that changes when the file does. */
 export function versionOf({ dev, ino, size, mtimeMs }: Stats): string {
   return [dev, ino, size, mtimeMs].join(':');
 }
 
-/** A piece of it. */
 export function readPiece(fd: number, offset: number, bytesMax: number): Uint8Array {
   const piece = Buffer.allocUnsafe(bytesMax);
   let length = 0;

@@ -1,6 +1,6 @@
 /**
- * Files that members have brought, waiting for the approval of the mesh: by their checksum, piece by piece, so that what was interrupted goes on. Nobody but the agent reads them, and
- * nobody touches what another member has brought.
+ * Holds uploads that await approval. They are stored by checksum and appended in chunks, so an interrupted upload resumes. Only the agent reads them, and no
+ * member can touch another's upload.
  */
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 
-/** A piece that somebody brings; an empty one asks how much is there. */
+/** An uploaded chunk. An empty one asks for the current length. */
 export interface Piece {
   /** SHA-256 of the whole file in hexadecimal. */
   readonly digest: string;
@@ -24,12 +24,12 @@ export class StagingArea {
     this.#folder = folder;
   }
 
-  /** Where a file lies that has come as a whole, or is coming. */
+  /** The path of a complete or partial upload. */
   pathOf(digest: string, from: string): string {
     return join(this.#folder, `${digest}-${from}`);
   }
 
-  /** Take a piece where it fits; how much is there now. */
+  /** Appends the chunk if its offset matches, and returns the current length. */
   take({ digest, size, offset, data }: Piece, from: string): number {
     this.#tidyUp();
     const path = this.pathOf(digest, from);
@@ -39,7 +39,7 @@ export class StagingArea {
       writeFileSync(path, '', { mode: 0o600 });
       return 0;
     }
-    // One that is longer than it should be is none of ours any more.
+    // A file longer than the declared size is invalid.
     if (length > size) rmSync(path);
     if (length > size || offset !== length || data.length === 0) return length > size ? 0 : length;
     if (offset + data.length > size) throw new Fault('RN-FILE-002', `received more than the announced ${formatBytes(size)}`);
@@ -63,7 +63,7 @@ export class StagingArea {
     rmSync(this.pathOf(digest, from), { force: true });
   }
 
-  /** Looked at with every piece: others that were begun meanwhile grow, too. */
+  /** Runs for every chunk, because other uploads grow too. */
   #makeRoom(size: number, length: number): void {
     mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const files = this.#all();

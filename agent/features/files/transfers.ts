@@ -19,10 +19,10 @@ const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 const path = z.string().min(1).max(LIMITS.pathCharactersMax);
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const PIECE_MS_MAX = 30 * SECOND;
-/** What members at T2, at T1 and newcomers may send in one message. */
+/** The message sizes allowed at T2, at T1 and for newcomers. */
 const SIZES = [LIMITS.pieceBytesMax, LIMITS.pieceBytesKnown, LIMITS.pieceBytesNewcomer] as const;
 
-/** What members say to each other; none of these may be asked below T2. */
+/** The messages between members. All require T2. */
 const MESSAGES = {
   'file.read': {
     request: z.strictObject({ path, offset: count, bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
@@ -36,12 +36,11 @@ const MESSAGES = {
   'file.bring': { request: z.strictObject({ digest, size: count, offset: count, data: bytes }), response: z.strictObject({ there: count }) },
 } as const;
 
-/** What the other end says no to is told under its own code. */
+/** The peer's refusals that keep their own error code. */
 const REFUSALS = ['RN-FILE-001', 'RN-FILE-002'] as const;
 const TEXT_CHARACTERS_MAX = 500;
 const refused = z.strictObject({ refused: z.enum(REFUSALS), text: z.string().max(TEXT_CHARACTERS_MAX) });
 
-/** See {@link MESSAGES}. */
 export type FileMethod = keyof typeof MESSAGES;
 type RequestOf<Method extends FileMethod> = z.infer<(typeof MESSAGES)[Method]['request']>;
 type ResponseOf<Method extends FileMethod> = z.infer<(typeof MESSAGES)[Method]['response']>;
@@ -51,10 +50,10 @@ export class Transfers {
   readonly #streams: StreamClient;
   readonly #staging: StagingArea;
   readonly #folders: Readonly<Record<string, string>>;
-  /** By member: which of the sizes fits. */
+  /** For each member, the index of the size that works. */
   readonly #sizes = new Map<string, number>();
 
-  /** `folders`: those that this node has named for others, by name. */
+  /** `folders`: this node's named folders. */
   constructor(mesh: Pick<MeshNode, 'status' | 'request'>, streams: StreamClient, staging: StagingArea, folders: Readonly<Record<string, string>> = {}) {
     this.#folders = folders;
     this.#mesh = mesh;
@@ -62,7 +61,7 @@ export class Transfers {
     this.#staging = staging;
   }
 
-  /** What a member asks of this node. */
+  /** Handles a member's request. */
   async answer(method: FileMethod, body: Uint8Array, from: string): Promise<Uint8Array> {
     try {
       return encodeMessage(await this.#here(method, decodeMessage(MESSAGES[method].request, body) as never, from));
@@ -130,7 +129,7 @@ export class Transfers {
     return offset;
   }
 
-  /** A piece of a file there, as large as this node takes from that one. */
+  /** Reads the largest chunk that this node accepts from that one. */
   async read(node: string, file: { readonly path: string; readonly offset: number }): Promise<ResponseOf<'file.read'>> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     return this.#fitting(member, (bytesMax) => this.#ask(member, 'file.read', { ...file, bytesMax }, PIECE_MS_MAX));
@@ -140,7 +139,7 @@ export class Transfers {
     return this.#ask(findMember(membersOf(this.#mesh.status()), node), 'file.digest', { path: file }, LIMITS.digestMsMax);
   }
 
-  /** All files of a folder that the node has named. */
+  /** Lists all files in one of the node's named folders. */
   async list(node: string, folder: string): Promise<{ readonly path: string; readonly files: readonly ListedFile[] }> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     const files: ListedFile[] = [];
@@ -154,14 +153,14 @@ export class Transfers {
     }
   }
 
-  /** Bring a piece there; how much is there now. */
+  /** Uploads a chunk and returns the file's length there. */
   async bring(node: string, piece: RequestOf<'file.bring'>): Promise<number> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     const bring = (bytesMax: number) => this.#ask(member, 'file.bring', { ...piece, data: piece.data.subarray(0, bytesMax) }, PIECE_MS_MAX);
     return (await this.#fitting(member, bring)).there;
   }
 
-  /** How much goes into one message was agreed when the link began: the largest size that passes is kept. */
+  /** The message size was fixed when the link opened. Finds the largest size that works and remembers it. */
   async #fitting<Value>(member: NodeView, ask: (bytesMax: number) => Promise<Value>): Promise<Value> {
     for (let at = this.#sizes.get(member.aid) ?? 0; ; at += 1) {
       try {
@@ -169,7 +168,7 @@ export class Transfers {
         this.#sizes.set(member.aid, at);
         return answer;
       } catch (error) {
-        // Ours was too large, or the answer: there the other end says so in its own words.
+        // Either the request or the response was too large; each has its own error code.
         if (!(isFault(error, 'RN-MESH-025') || isFault(error, 'RN-MESH-022')) || at >= SIZES.length - 1) throw error;
       }
     }
@@ -195,7 +194,7 @@ export class Transfers {
             if (piece.length === 0) return { digest: hash.digest('hex'), version: versionOf(stats) };
             hash.update(piece);
             offset += piece.length;
-            // A long file must not keep the agent from everything else.
+            // Yields, so that a large file does not block the agent.
             await new Promise((resolve) => setImmediate(resolve));
           }
         }),

@@ -1,6 +1,6 @@
 /**
- * Watches this machine's hardware: conditions every few seconds, capabilities now and then, and once at start the
- * difference to what the machine was before (PHYS-08). Says what changed; announcing it is the runtime's business.
+ * Watches this machine's hardware: conditions every few seconds, capabilities hourly, and changes since the last start. It reports changes, and the runtime
+ * announces them (PHYS-08).
  */
 import { join } from 'node:path';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
@@ -17,10 +17,10 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { Capabilities, Condition, EventRecord } from '#mesh/node/state/views.ts';
 
-/** Short of the 10 s within which the whole mesh is to know (PHYS-09); one look costs a fraction of a millisecond. */
+/** Well below the 10 s within which the whole mesh must know. One check takes under a millisecond (PHYS-09). */
 const CONDITIONS_MS: Millis = 2 * SECOND;
 const CAPABILITIES_MS: Millis = HOUR;
-/** How long a hardware change stays in sight as a condition. */
+/** How long a hardware change is shown as a condition. */
 const CHANGE_SHOWN_MS: Millis = DAY;
 const RECORD_NAME = 'hardware.json';
 
@@ -39,7 +39,7 @@ export interface HardwareWatchOptions {
   readonly agentVersion: string;
   readonly onChange: (capabilities: Capabilities, conditions: readonly Condition[]) => void;
   readonly onEvent: (event: OwnEvent) => void;
-  /** With every look at the conditions: for who would otherwise wake the agent by a timer of its own. */
+  /** Called at every poll, for callers that would otherwise need their own timer. */
   readonly onLook?: () => void;
   readonly log: Log;
   readonly loop: (activity: string) => Pick<Loop, 'run'>;
@@ -59,7 +59,7 @@ export class HardwareWatch {
     this.#conditions = conditions;
   }
 
-  /** Read everything once, compare with the last start, and remember. */
+  /** Reads the hardware, compares it with the last start, and stores it. */
   static async open(options: HardwareWatchOptions): Promise<HardwareWatch> {
     const record = readHardware(options.facts);
     const capabilities = await readCapabilities(options.facts, options.agentVersion);
@@ -103,7 +103,7 @@ export class HardwareWatch {
     for (const timer of this.#timers) clearInterval(timer);
   }
 
-  /** A person has let this machine in as it is now: that it was another one before is settled (PHYS-08). */
+  /** Clears the `hardware-changed` condition once a person has admitted the machine as it is now (PHYS-08). */
   acknowledge(): void {
     const now = Date.now();
     this.#adopt(

@@ -1,7 +1,4 @@
-/**
- * The agent's hardware readers, joined: facts are read (`facts/`), judged (`judge/`) and handed up as the mesh's plain views.
- * Nothing here decides anything; nothing here writes.
- */
+/** Combines the hardware readers (`facts/`) and their interpretation (`judge/`) into the mesh's views. It writes nothing. */
 import type { Millis } from '#core/time/time.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
 import { readAllowance } from './facts/allowance.ts';
@@ -17,7 +14,7 @@ import { judgeConditions } from './judge/conditions.ts';
 import { identifyProfile } from './profiles/identify-profile.ts';
 import type { HardwareProfile } from './profiles/profile.ts';
 
-/** All slow facts; JSON-safe, to be kept and compared with after the next boot (`judge/compare-hardware.ts`). */
+/** All static facts. They are JSON-safe, so they can be stored and compared after the next boot (`judge/compare-hardware.ts`). */
 export function readHardware(root: FactsRoot): HardwareRecord {
   return readRecord(root);
 }
@@ -31,15 +28,15 @@ export async function readCapabilities(root: FactsRoot, agentVersion: string): P
 }
 
 /**
- * What is wrong now and what was, given what was known before (hand back the last answer; start with `[]`). `now` is wall time.
- * Conditions of kinds that no sensor sees (`hardware-changed`) pass through untouched.
+ * The open and recently cleared conditions. Pass the previous result, or `[]` at first. `now` is wall time. Conditions that no sensor reports
+ * (`hardware-changed`) pass through unchanged.
  */
 export function readConditions(root: FactsRoot, profile: HardwareProfile, previous: readonly Condition[], now: Millis): readonly Condition[] {
   return judgeConditions({ facts: sensorsOf(root, now).read(), profile, previous, now });
 }
 
-// Places of sensors are found once per facts root and looked for again now and then (a driver may load late); in a staged folder
-// they are found each time, because a test adds files. The map never keeps a root alive.
+// Caches the sensor paths of each facts root. They are refreshed periodically, because a driver may load late, and on every call for a staged root, because
+// tests add files.
 const known = new WeakMap<FactsRoot, { readonly sensors: Sensors; readonly foundAt: Millis }>();
 
 function sensorsOf(root: FactsRoot, now: Millis): Sensors {

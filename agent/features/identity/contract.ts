@@ -15,14 +15,14 @@ export interface IdentityView {
   readonly name: string;
   readonly binding: { readonly kind: string; readonly reason: string; readonly facts: Readonly<Record<string, string>> };
   readonly incarnation: number | null;
-  /** Rotations of its key so far. */
+  /** The number of key rotations so far. */
   readonly rotation: number;
   readonly nextKey: NextKeyWhere;
-  /** Closed identities whose place this node has taken. */
+  /** Closed identities that this node has replaced. */
   readonly replaces: readonly ClosedView[];
 }
 
-/** What `rotate` takes: texts as they were read from files, so that the agent judges them. */
+/** The input of `rotate`: raw file contents, which the agent validates. */
 export interface RotateRequest {
   /** `rnk1.…`; null for the key on the device. */
   readonly nextKey: string | null;

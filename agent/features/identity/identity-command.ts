@@ -1,4 +1,4 @@
-/** `identity …`: this node's identity, its next key, rotating and recovering it. */
+/** `robonet identity`: shows, rotates and recovers this node's identity, and manages its next key. */
 import { localClient } from '#agent/cli/connection.ts';
 import { closedWords } from '#agent/cli/node-text.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -13,10 +13,9 @@ import { NEXT_KEY_PREFIX } from '#mesh/hcth/next-key.ts';
 import type { IdentityView } from './contract.ts';
 import { readSecretText, writeSecretFile } from './secret-file.ts';
 
-/** A new key is told and the node begins an incarnation: some writes and a moment. */
+/** A rotation announces the new key and starts a new incarnation, which takes a few writes. */
 const ROTATE_MS_MAX = 30_000;
 
-/** `robonet identity show`. */
 export async function showIdentity(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const identity = await localClient(invocation).call('identity', {}, { signal });
   output.document('identity', identity);
@@ -45,7 +44,6 @@ function nextKeyWords({ nextKey }: IdentityView, { palette }: Output): string {
   return printable(`${nextKey.place.how} at ${formatTimestamp(nextKey.place.at)}: ${nextKey.place.place}`);
 }
 
-/** `robonet identity rotate`. */
 export async function rotateIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const given = givenKey(invocation);
   const dryRun = invocation.flag('dryRun');
@@ -60,7 +58,6 @@ export async function rotateIdentity(invocation: Invocation, context: VerbContex
   return undefined;
 }
 
-/** `robonet identity recover`. */
 export async function recoverIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const given = givenKey(invocation);
   if (given === null) throw new Fault('RN-CLI-001', 'a recovery needs the next key: --next-key FILE');
@@ -84,7 +81,7 @@ function describeIdentity(document: string): string {
   return printable(`${name} (${fingerprint})`);
 }
 
-/** Which log the rotation continues: this device's own, a member's account of it, or (nobody is left to ask) the escrow's. */
+/** Selects the key log to continue: this device's own, a member's copy, or as a last resort the one in the escrow file. */
 function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): string | null {
   const file = invocation.text('identity');
   if (file !== undefined) return readSecretText(file, 'the identity document');
@@ -102,7 +99,7 @@ function sayNextKey(output: Output): void {
 
 interface GivenKey {
   readonly text: string;
-  /** Where the key came in an escrow file: the file itself. */
+  /** The escrow file, if the key came from one. */
   readonly document: IdentityDocument | null;
   readonly json: string;
 }
@@ -129,7 +126,6 @@ function givenKey(invocation: Invocation): GivenKey | null {
   return { text: document.nextKey, document: document as IdentityDocument, json: text };
 }
 
-/** `robonet identity export-next FILE`. */
 export async function exportNextKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const file = invocation.argument(0) ?? '';
@@ -174,7 +170,6 @@ ${document.nextKey ?? ''}
 `;
 }
 
-/** `robonet identity forget-next DIGEST`. */
 export async function forgetNextKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const digest = invocation.argument(0) ?? '';
   const how = invocation.flag('escrowed') ? 'escrowed' : 'exported';
@@ -186,7 +181,6 @@ export async function forgetNextKey(invocation: Invocation, context: VerbContext
   return undefined;
 }
 
-/** `robonet identity document [NODE]`. */
 export async function printDocument(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const document = await localClient(invocation).call('identity-document', { node: invocation.argument(0) ?? null }, { signal });
   output.document('identity-document', document);

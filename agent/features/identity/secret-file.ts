@@ -1,4 +1,4 @@
-/** Secrets in files: read whole or not at all, written so that they are there when the copy elsewhere goes. */
+/** Reads and writes secret files. Writes are synced and verified, because the other copy may be deleted next. */
 import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -20,7 +20,7 @@ export function readSecretText(file: string, what: string): string {
   return text;
 }
 
-/** A new file for this user alone, on the disk and read back; a file that is there already is not touched. */
+/** Creates a file that only this user can read, syncs it and reads it back. Never overwrites. */
 export function writeSecretFile(file: string, text: string): void {
   try {
     const descriptor = openSync(file, 'wx', SECRET_MODE);

@@ -43,7 +43,7 @@ export async function start({ node, settings, liveSettings, binding, use }: Plat
   };
 }
 
-/** The texts of the command line, judged; a fault says which of them is wrong. */
+/** Validates the request. A fault names the invalid part. */
 function rotationOrder({ nextKey, recovery, document, dryRun }: RotateRequest): RotationOrder {
   const crypto = createNodeCrypto();
   const key = nextKey === null ? null : parseNextKey(crypto, nextKey);

@@ -1,4 +1,4 @@
-/** `node bar`, `node unbar`, `identity settle`: what the owner decides about identities in the wrong hands, or in two. */
+/** `node bar`, `node unbar` and `identity settle`: the owner's decisions about stolen or duplicated identities. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
@@ -11,12 +11,11 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
-/** `robonet node bar NAME`. */
 export async function barNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
   const reason = invocation.text('reason') ?? 'banned by the owner';
-  // An identity that is no member is named in full; whoever is one may be named as people do.
+  // A non-member needs its full AID; a member can be given by name.
   const node = typed.startsWith('rn1') ? null : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
   const hasVote = node !== null && node.voter && !node.self;
@@ -38,7 +37,6 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
   return undefined;
 }
 
-/** `robonet node unbar NAME`. */
 export async function unbarNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
@@ -50,7 +48,6 @@ export async function unbarNode(invocation: Invocation, context: VerbContext): P
   return undefined;
 }
 
-/** `robonet identity settle NAME`. */
 export async function settleIdentity(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const copy = invocation.text('copy') ?? null;
@@ -82,7 +79,7 @@ export async function settleIdentity(invocation: Invocation, context: VerbContex
   return undefined;
 }
 
-/** The word about the only voter also decides which of two histories of the mesh counts. */
+/** Settling the only voter's identity also decides which of the mesh's two histories counts. */
 function historyEffect({ mesh }: StatusView, node: NodeView): readonly string[] {
   if (mesh === null || mesh.parting === null || mesh.voters !== 1 || !node.voter) return [];
   const { entry, theirs, differences, with: holder } = mesh.parting;

@@ -1,4 +1,4 @@
-/** `invite`, `requests`, `approve`, `deny`: letting others in. */
+/** `invite`, `requests`, `approve` and `deny`: admission of new nodes. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -21,7 +21,6 @@ import { closeForGood } from './node-command.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 
-/** `robonet invite`. */
 export async function invite(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const role = inviteRoles.find((candidate) => candidate === invocation.text('role')) ?? 'member';
@@ -51,7 +50,6 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
   return undefined;
 }
 
-/** `robonet invite list`. */
 export async function listInvitations(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const invitations = await clientFor(invocation).call('invitations', {}, { signal });
   output.document('invitations', { invitations });
@@ -74,7 +72,6 @@ export async function listInvitations(invocation: Invocation, { output, signal }
   return undefined;
 }
 
-/** `robonet invite revoke ID`. */
 export async function revokeInvitation(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const tokenId = invocation.argument(0) ?? '';
   if (invocation.flag('dryRun')) {
@@ -87,7 +84,6 @@ export async function revokeInvitation(invocation: Invocation, context: VerbCont
   return undefined;
 }
 
-/** `robonet requests`. */
 export async function listRequests(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const { state, nodes, requests, approvals, pending } = await client.call('status', {}, { signal });
@@ -124,13 +120,13 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   return undefined;
 }
 
-/** A board that cannot ask, with what it says of itself. */
+/** A board that cannot request admission, with the details it advertises. */
 function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, mac }: PendingBoard): string {
   const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac].filter((text) => text !== null).join(', ');
   return printable(`  ${fingerprint === '' ? '-' : fingerprint}  ${name}  ${address}  ${machine}  ${reason ?? ''}`.trimEnd());
 }
 
-/** A request's number, which is never as long as a fingerprint. */
+/** A request ID, whose length always differs from a fingerprint's. */
 const REQUEST = /^[0-9a-f]{8}([0-9a-f]{24})?$/i;
 
 /** `robonet approve FINGERPRINT|REQUEST`. */
@@ -157,7 +153,7 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
   return undefined;
 }
 
-/** Where several nodes vote, closing an identity takes the approval of others, which is waited for before the machine is let in. */
+/** With several voters, closing the old identity needs their approval, so this waits for it before the new machine is admitted. */
 async function closedByOthersToo(client: AgentClient, fingerprint: string, replaces: string, context: VerbContext): Promise<boolean> {
   const status = await client.call('status', {}, { signal: context.signal });
   const machine = status.requests.find((request) => request.fingerprint === parseFingerprint(fingerprint));
@@ -181,7 +177,7 @@ export async function deny(invocation: Invocation, context: VerbContext): Promis
   return undefined;
 }
 
-// Part of a fingerprint is never enough: comparing it is the whole point.
+// Requires the full fingerprint, because comparing it is what authenticates the node.
 function completeFingerprint(text: string): string {
   if (text.replace(/[^0-9A-Za-z]/g, '').length === 16) return text;
   throw new Fault('RN-CLI-001', `'${printable(text)}' is neither a 16-character fingerprint (XXXX-XXXX-XXXX-XXXX) nor an 8-digit request ID`, {

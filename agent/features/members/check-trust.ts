@@ -1,7 +1,4 @@
-/**
- * The offline check of an exported trust history, for the command line: `trust --verify FILE`. Needs no agent and no
- * network. What does not hold is named by file, line and place.
- */
+/** `trust --verify FILE`: verifies an exported trust history offline, without an agent. A failure is reported with its file, line and path. */
 import { LineCounter, parseDocument } from 'yaml';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -13,7 +10,7 @@ import { scoreNumber } from '#mesh/trust/score.ts';
 
 const EXPORT_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What `--verify` shows of a document that holds. */
+/** The output of `--verify` for a valid document. */
 export interface TrustCheck {
   readonly score: number;
   readonly level: number;
@@ -33,7 +30,7 @@ const TITLES: Readonly<Record<ExportFault, string>> = {
   result: 'the score does not match the history',
 };
 
-/** Check a file, `-` for standard input. Throws a fault that names the first item that does not hold. */
+/** Verifies a file, or standard input for `-`. Throws a fault that names the first invalid item. */
 export function checkTrustFile(file: string): TrustCheck {
   const text = readText(file);
   const verdict = checkTrustExport(createNodeCrypto(), parseJson(file, text));
@@ -70,7 +67,7 @@ function placeText(at: ItemPath): string {
   return at.map((step, index) => (typeof step === 'number' ? `[${String(step)}]` : index === 0 ? step : `.${step}`)).join('');
 }
 
-/** `:17` for the line on which the item, or the nearest one around it, begins. JSON is YAML, whose reader remembers places. */
+/** `:17` for the line where the item, or its nearest parent, begins. Uses the YAML parser, which accepts JSON and tracks positions. */
 function lineOf(text: string, at: ItemPath): string {
   const counter = new LineCounter();
   const document = parseDocument(text, { lineCounter: counter, prettyErrors: false, uniqueKeys: false });

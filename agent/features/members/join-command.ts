@@ -1,4 +1,4 @@
-/** `init`, `join`, `leave`: this node's way into and out of a mesh. */
+/** `init`, `join` and `leave`. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { localClient, socketPath } from '#agent/cli/connection.ts';
 import { outlook } from '#agent/features/approvals/approval.ts';
@@ -23,14 +23,13 @@ import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
 import type { FoundOptions, JoinOptions } from '#mesh/node/state/views.ts';
 
 const TOKEN_BYTES_MAX = 4_096;
-/** An invitation may stand in a mail; more than that is another file. */
+/** Large enough for an email that contains an invitation. */
 const TOKEN_FILE_BYTES_MAX = 65_536;
 const POLL_MS = 300;
 const LEAVE_MS_MAX = 60_000;
 /** The agent gives up first, and says why. */
 const JOIN_MS_DEFAULT = SWARM_LIMITS.joinMsMax + SWARM_LIMITS.joinQueueMsMax + 30_000;
 
-/** `robonet init NAME`. */
 export async function initMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const options: FoundOptions = {
     name: invocation.argument(0) ?? '',
@@ -61,7 +60,7 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
   return undefined;
 }
 
-/** For a dry run: what comes before, and the refusal that the real run would meet. */
+/** For a dry run: the setup steps. Throws if the real run would be refused. */
 async function firstSteps(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
   try {
     const { mesh, state } = await localClient(invocation).call('status', {}, { signal: context.signal });
@@ -79,7 +78,6 @@ function oneOf<Choice extends string>(choices: readonly [Choice, ...Choice[]] | 
   return choice;
 }
 
-/** `robonet join [MESH]`. */
 export async function joinMesh(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
   const { output } = context;
   const options = joinOptions(invocation);
@@ -108,7 +106,7 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
   }
 }
 
-/** The agent's answer to the wish to join; a person who said how long to wait gets what is known when that time is over. */
+/** The agent's response to the join request or, if the user's time limit expires first, the current status. */
 async function answered(client: AgentClient, options: JoinOptions, waitMs: number | undefined, { signal }: VerbContext): Promise<StatusAnswer> {
   try {
     return await client.call('join', options, { signal, timeoutMs: waitMs ?? JOIN_MS_DEFAULT });
@@ -136,7 +134,7 @@ function joinOptions(invocation: Invocation): JoinOptions {
   return { mode: 'request', mesh, expect: invocation.text('expect') ?? null, peers };
 }
 
-/** The invitation in a file or on standard input, wherever in the text it stands. */
+/** Finds the invitation anywhere in a file or in standard input. */
 function readToken(file: string): string {
   const where = file === '-' ? 'standard input' : file;
   const read = readTextFile(file, TOKEN_FILE_BYTES_MAX);
@@ -154,7 +152,7 @@ function sayFingerprint(status: StatusAnswer, { output }: VerbContext): void {
   );
 }
 
-// Anything that takes longer than a second says what it is doing.
+// Prints a progress message if joining takes longer than a second.
 function remindOfWaiting({ output }: VerbContext, options: JoinOptions): () => void {
   const began = performance.now();
   const what = options.mode === 'token' ? 'joining with the invitation' : 'looking for a member and requesting to join';
@@ -186,7 +184,6 @@ async function untilMember(client: AgentClient, waitMs: number, { output, signal
   }
 }
 
-/** `robonet leave`. */
 export async function leaveMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = localClient(invocation);
   const before = await client.call('status', {}, { signal: context.signal });

@@ -1,4 +1,4 @@
-/** `node NAME`, `node forget NAME`, `trust`: one node from close by. */
+/** `node NAME`, `node forget`, `node close` and `trust`. */
 import { writeFileSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -23,7 +23,7 @@ import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts'
 import { spanText } from '#mesh/trust/span-text.ts';
 import { holdingLine, holdingsOn, wouldLeave } from './holdings.ts';
 
-/** The closed identity meant, where no present node is: its successor may bear its name. */
+/** Finds a closed identity. A current node takes precedence, because a successor may have the same name. */
 function findClosed(status: StatusAnswer, text: string): ClosedView | undefined {
   const wanted = text.toLowerCase();
   const means = ({ name, aid, fingerprint }: Pick<NodeView, 'name' | 'aid' | 'fingerprint'>): boolean =>
@@ -31,7 +31,6 @@ function findClosed(status: StatusAnswer, text: string): ClosedView | undefined 
   return status.nodes.some(means) ? undefined : status.closed.find(means);
 }
 
-/** `robonet node NAME`. */
 export async function showNode(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal });
@@ -137,7 +136,6 @@ function conditionLine(condition: Condition, now: number): string {
   return printable(`${condition.severity} ${condition.kind}: ${condition.text} (${span}${worst})`);
 }
 
-/** `robonet node forget NAME`. */
 export async function forgetNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
@@ -161,13 +159,12 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
   return undefined;
 }
 
-/** Close an identity once the voters agree; one that has a vote loses that first. */
+/** Closes an identity once the voters approve. A voter loses its vote first. */
 export async function closeForGood(client: AgentClient, node: NodeView, replacedBy: string | null, context: VerbContext): Promise<ClosedView> {
   if (node.voter && !node.self) await removeVote(client, node, context);
   return await approved(client, await client.call('close', { node: node.aid, replacedBy }), context);
 }
 
-/** `robonet node close NAME`. */
 export async function closeNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal: context.signal });
@@ -189,7 +186,6 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
   return undefined;
 }
 
-/** `robonet trust [PEER]`. */
 export async function showTrust(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const verify = invocation.text('verify');
@@ -243,7 +239,7 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
   return undefined;
 }
 
-/** The events as a table: when, what it changed, the number after it, what happened and what to do. */
+/** The trust events as a table: time, change, resulting score, description and advice. */
 function explanationLines({ beginning, steps, result, evidence }: TrustExplanation, palette: Palette): readonly string[] {
   const rows = steps.flatMap((step) => {
     const change = step.after - step.before;

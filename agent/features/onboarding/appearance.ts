@@ -1,4 +1,4 @@
-/** What is shown of this machine to people and neighbours while it is no member, and of others that are none. Pure. */
+/** What a machine shows and advertises before it is a member. Pure. */
 import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
 import type { Mood } from '#agent/features/onboarding/face/light.ts';
 import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
@@ -9,7 +9,7 @@ import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
 const MEBIBYTE = 1024 ** 2;
 
-/** The parts of the agent that know how the machine is. */
+/** The sources of the machine's state. */
 export interface Appearance {
   readonly newcomer: Pick<Newcomer, 'hasSeed' | 'reason'>;
   readonly hardware: Pick<HardwareWatch, 'capabilities' | 'conditions'>;
@@ -17,7 +17,7 @@ export interface Appearance {
   readonly interfaces: () => readonly InterfaceVerdict[];
 }
 
-/** What a machine with a seed says by multicast until it is a member. */
+/** What a seeded machine advertises by multicast until it is a member. */
 export function pendingProperties({ newcomer, hardware, interfaces }: Appearance): PendingProperties | null {
   if (!newcomer.hasSeed) return null;
   const { model, memoryBytes, macs } = hardware.capabilities;
@@ -40,7 +40,7 @@ export function addressesOf(interfaces: readonly InterfaceVerdict[]): readonly s
   return interfaces.filter(({ used }) => used).flatMap(({ ipv4 }) => ipv4.map(({ address }) => address));
 }
 
-/** Without an address from the network a machine can be heard, but hardly reached: that comes first. */
+/** A missing network address takes priority: without one, a machine can be discovered but hardly reached. */
 function reasonOf(reason: string | null, addresses: readonly string[]): string | null {
   if (reason === null || addresses.length === 0 || !addresses.every(isSelfGiven)) return reason;
   return `it got no DHCP address, so only link-local machines can reach it; ${reason}`;

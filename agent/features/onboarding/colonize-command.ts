@@ -1,4 +1,4 @@
-/** `colonize`, `colonize on`, `colonize off`: the role of a node that takes in new machines. */
+/** `robonet colonize`: the role in which a node adopts new machines. */
 import { applianceFacts, findProvision, lastReports, tryOptions } from '#agent/features/onboarding/colonize/appliance.ts';
 import { planOff, planOn } from '#agent/features/onboarding/colonize/plan.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
@@ -11,7 +11,6 @@ import { printable } from '#core/terminal/table.ts';
 
 const HERE = { on: 'on', off: 'off; see `robonet colonize on --help`', failing: 'enabled, but its service is not running' } as const;
 
-/** `robonet colonize`. */
 export async function showRole(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const status = await localClient(invocation).call('status', {}, { signal });
   const nodes = status.nodes.filter((node) => node.liveness === 'up' && colonizes(node)).map(({ name }) => name);
@@ -31,7 +30,6 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
   return undefined;
 }
 
-/** `robonet colonize on`. */
 export async function switchOn(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const [executable, words] = [findProvision(), invocation.arguments];
@@ -49,7 +47,6 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
   return undefined;
 }
 
-/** `robonet colonize off`. */
 export async function switchOff(invocation: Invocation, context: VerbContext): Promise<undefined> {
   if (await changed(planOff(applianceFacts()), invocation, context, 'colonize off', 'this node does not have the role'))
     context.output.line('This node no longer provisions new machines.');

@@ -1,4 +1,4 @@
-/** `robonet invite failed REASON`, by which `provision image` tells the mesh of a card that was not made. */
+/** `robonet invite failed REASON`: lets `provision image` report a card that could not be written. */
 import { REPORT_CHARACTERS_MAX } from '#agent/features/onboarding/reports/limits.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -6,7 +6,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** Make it an event at every member that is up. */
+/** Records an event on every online member. */
 export async function reportCard(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const text = (invocation.argument(0) ?? '').slice(0, REPORT_CHARACTERS_MAX);
   if (invocation.flag('dryRun')) return sayWould(context, `report to every online member: ${printable(text)}`);

@@ -1,4 +1,4 @@
-/** `seed check` and `seed apply`: the file on a card that says what a board is to be. */
+/** `seed check` and `seed apply`. A seed is the file on a card that configures a new board. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
@@ -11,10 +11,9 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { CLOUD_INIT_FILES } from '#provisioner/seed/seed.ts';
 
-/** Where the image mounts the partition that every computer can read. */
+/** The image mounts its FAT partition, which any computer can read, at /boot/firmware. */
 const SEED_PATH = '/boot/firmware/robonet.yaml';
 
-/** `robonet seed check FILE`. */
 export function checkSeed(invocation: Invocation, { output }: VerbContext): undefined {
   const seed = invocation.argument(0) ?? SEED_PATH;
   // As on the board: Raspberry Pi OS, whose card has cloud-init's files, keeps its own name, network and SSH settings.

@@ -11,7 +11,6 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
-/** `robonet agent install`. */
 export async function installAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const start = invocation.flag('start');
   const steps = await installPlan(start);
@@ -24,7 +23,6 @@ export async function installAgent(invocation: Invocation, context: VerbContext)
   return undefined;
 }
 
-/** `robonet agent uninstall`. */
 export async function uninstallAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const purge = invocation.flag('purge');
   const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
@@ -36,7 +34,7 @@ export async function uninstallAgent(invocation: Invocation, context: VerbContex
   return undefined;
 }
 
-/** Do the steps. True when something was done; says so itself when there was nothing to do or only a dry run was asked for. */
+/** Runs the steps and returns whether any ran. Prints its own message for a dry run or an empty plan. */
 export async function changed(steps: readonly ServiceStep[], invocation: Invocation, context: VerbContext, action: string, nothing: string): Promise<boolean> {
   const { output } = context;
   if (invocation.flag('dryRun')) {
@@ -52,7 +50,6 @@ export async function changed(steps: readonly ServiceStep[], invocation: Invocat
   return steps.length > 0;
 }
 
-/** `robonet agent start`. */
 export async function startAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   if (invocation.flag('dryRun')) return sayWould(context, 'start the agent if it is not running');
   await startService();
@@ -62,7 +59,6 @@ export async function startAgent(invocation: Invocation, context: VerbContext): 
   return undefined;
 }
 
-/** `robonet agent stop`. */
 export async function stopAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   if (invocation.flag('dryRun')) return sayWould(context, 'stop the agent; the other nodes see it as offline until it is started again');
   const stopped = await stopService();

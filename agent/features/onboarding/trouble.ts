@@ -1,6 +1,6 @@
 /**
- * A board whose agent cannot run (a full or broken card, a wrong setting) has nobody at a keyboard to read why. So for a while it says
- * it on the LAN, on its screen and with its light, and then ends as it would have: the service tries again.
+ * If the agent cannot start (a full or broken card, a bad setting), a headless board has nobody to read the error. So it shows the error on the LAN, on its
+ * screen and with its LED for a while, and then exits so that the service retries.
  */
 import { hostname } from 'node:os';
 import { nodeNameOf } from '#agent/platform/config/load-config.ts';
@@ -17,7 +17,7 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** Long enough for a person to scan, short of what the service manager gives a start. */
+/** Long enough for a person to scan the LAN, and shorter than the service's start timeout. */
 const TOLD_MS = 60 * SECOND;
 
 export interface Trouble {
@@ -28,9 +28,9 @@ export interface Trouble {
   readonly signal: AbortSignal;
 }
 
-/** Tell it until the time is over or the signal comes. */
+/** Shows the error until the time is up or the signal aborts. */
 export async function tellTrouble({ error, runDirectory, facts, log, signal }: Trouble): Promise<void> {
-  // "ENOSPC" helps nobody who stands before a board: first what it means.
+  // The title goes first, because "ENOSPC" alone means little to a user.
   const reason = `its agent cannot run: ${isFault(error) ? `${error.title}: ` : ''}${messageOf(error)}`;
   const name = nodeNameOf(hostname());
   const { model, memoryBytes, macs } = await readCapabilities(openFacts(facts), buildIdentity.version);
@@ -43,7 +43,7 @@ export async function tellTrouble({ error, runDirectory, facts, log, signal }: T
     log,
     facts: () => ({ name, fingerprint: '', mesh: null, reason, addresses: addressesOf(discovery.verdicts()), conditions: [], mood: 'trouble' }),
   });
-  // Nobody has an identity here: the card's address stands in for it in the name of the announcement.
+  // There is no identity yet, so the MAC address names the announcement.
   const instance = `rn1${(macs[0] ?? name).replaceAll(':', '')}`;
   discovery.advertise(
     { meshTag: null, state: 'unjoined', name, fingerprint: '', protocolVersion: 1, agentVersion: buildIdentity.version, pending },

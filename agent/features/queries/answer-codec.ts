@@ -1,6 +1,6 @@
 /**
- * Answers on the wire: compressed, because a newcomer's messages may have 4 KiB only; what does not fit all the same is left out from the end, and counted. Whoever reads takes nothing for
- * granted: columns that the question does not have are not shown.
+ * Encodes query answers. They are compressed, because a newcomer's messages are limited to 4 KiB. Trailing rows that still do not fit are dropped and counted.
+ * The decoder ignores columns that the question does not define.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
@@ -28,7 +28,7 @@ export function packAnswer(rows: readonly Row[], bytesMax: number): Uint8Array {
   }
 }
 
-/** The counterpart of {@link packAnswer}; a fault where it is no answer to this question. */
+/** Decodes the output of {@link packAnswer}. Throws if it is not a valid answer to this question. */
 export function unpackAnswer(question: Question, packed: Uint8Array): AnswerRows {
   const read = schema.safeParse(unpacked(packed));
   if (!read.success) throw new Fault('RN-TASK-003', `its response to "${question.name}" cannot be decoded; check that both nodes run the same version`);

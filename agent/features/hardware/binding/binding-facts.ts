@@ -1,13 +1,13 @@
 /**
- * Which facts an identity is bound to. Pure. Exactly one anchor is taken, the strongest present, so that a node survives whatever
- * people really change (memory, disk, card, USB adapters) and is refused where the machine itself is another one:
+ * Selects the hardware facts that an identity is bound to. Pure. Only the strongest available anchor is used, so a node survives common changes (memory, disk,
+ * card, USB adapters) but is refused on a different machine:
  *
  * 1. the board's serial number (device tree or SoC), else the DMI product UUID, else DMI serials;
  * 2. else the permanent address of a built-in network interface;
- * 3. else the identifier of the disk or card that carries the root file system;
- * 4. else, and always in a container, the address of the interface on the LAN.
+ * 3. else the identifier of the disk or card with the root file system;
+ * 4. else, and always in a container, the address of the LAN interface.
  *
- * `/etc/machine-id` is never taken: cloned images share it.
+ * `/etc/machine-id` is never used, because cloned images share it.
  */
 import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 

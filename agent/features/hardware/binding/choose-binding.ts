@@ -1,7 +1,6 @@
 /**
- * Chooses what a new identity is bound to, and computes the binding an existing identity says it has. `auto` is for the making of
- * an identity only: an identity that exists names its kind, and asking for that kind is a different question. Otherwise a TPM that
- * is slow to appear after boot would make a good node look like a copy.
+ * Chooses the binding of a new identity, or computes that of an existing one. `auto` applies only to new identities. An existing identity names its kind;
+ * otherwise a TPM that appears late after boot would make a good node look like a copy.
  */
 import { Fault } from '#core/errors/fault.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -13,10 +12,10 @@ import { noBinding, softBinding } from './soft-binding.ts';
 import { tpmBinding } from './tpm-binding.ts';
 import type { Unavailable } from './unavailable.ts';
 
-/** What a person may ask for (`hardware_binding` in config.yaml). */
+/** The values of `hardware_binding` in config.yaml. */
 export type BindingPolicy = 'auto' | BindingKind;
 
-/** The binding and one sentence for people about why this one. */
+/** The binding, and one sentence that explains the choice. */
 export interface BindingChoice {
   readonly binding: HardwareBinding;
   readonly reason: string;
@@ -32,7 +31,7 @@ export interface BindingSources {
 
 const TPM_PATH = '/dev/tpmrm0';
 
-/** A Fault (RN-AGENT-060) when a kind that was named is not there; `auto` always finds one. */
+/** Throws RN-AGENT-060 if the named kind is unavailable. `auto` always succeeds. */
 export async function chooseBinding(policy: BindingPolicy, sources: BindingSources): Promise<BindingChoice> {
   if (policy !== 'auto') return named(policy, sources);
   const record = readRecord(sources.root);

@@ -1,7 +1,7 @@
 /**
- * HB2: the device private key in the one-time-programmable memory of a Raspberry Pi. Reads only, by two routes: the kernel's nvmem
- * file, else the firmware's mailbox through `vcmailbox` (fixed path, fixed arguments). It never writes OTP and never makes a key: an
- * all-zero key is "none". Root on the same board can read the key too; what it stops is a copied card in another board.
+ * HB2: binds to the device private key in a Raspberry Pi's one-time-programmable memory. It reads the kernel's nvmem file, or else the firmware mailbox through
+ * `vcmailbox`, and never writes. An all-zero key counts as absent. Root on the same board can read the key too; the binding only stops a copied card in another
+ * board.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';

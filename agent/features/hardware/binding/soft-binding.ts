@@ -1,6 +1,6 @@
 /**
- * HB0 and HB1. A soft binding notices that a disk or card has been copied into another machine; it keeps nothing secret, because
- * everybody who holds the machine can read its anchor. Pure.
+ * HB0 and HB1. A soft binding detects a disk or card copied into another machine. It protects no secret, because anyone with the machine can read its anchor.
+ * Pure.
  */
 import { utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';

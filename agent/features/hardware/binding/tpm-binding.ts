@@ -11,7 +11,7 @@ import { openTpm, type TpmDevice } from './tpm-device.ts';
 import type { Unavailable } from './unavailable.ts';
 
 const UNIQUE = 'roboNet hardware binding v1';
-/** TPM_RC_RETRY, TPM_RC_YIELDED, TPM_RC_TESTING: ask again. */
+/** TPM_RC_RETRY, TPM_RC_YIELDED and TPM_RC_TESTING: retry the command. */
 const ASK_AGAIN = new Set([0x922, 0x908, 0x90a]);
 const ATTEMPTS_MAX = 5;
 const ATTEMPT_PAUSE_MS = 200;

@@ -1,6 +1,6 @@
 /**
- * The three TPM 2.0 commands the binding needs, as bytes (TPM 2.0 Library, parts 2 and 3). Pure. Everything a TPM answers is read
- * with bounds; an answer that does not fit is `undefined`, never an exception.
+ * Encodes the three TPM 2.0 commands that the binding needs (TPM 2.0 Library, parts 2 and 3). Pure. Responses are bounds-checked; a malformed one yields
+ * `undefined`.
  */
 import { concat } from '#core/bytes/bytes.ts';
 
@@ -50,7 +50,7 @@ export function hmacWith(handle: number, data: Uint8Array): Uint8Array {
   return command(TAG_SESSIONS, COMMAND_HMAC, concat(u32(handle), emptyPassword(), sized(data), u16(ALGORITHM_SHA256)));
 }
 
-/** Forget a loaded key; TPMs have room for three. */
+/** Unloads a key; TPMs have room for only three. */
 export function flush(handle: number): Uint8Array {
   return command(TAG_PLAIN, COMMAND_FLUSH, u32(handle));
 }

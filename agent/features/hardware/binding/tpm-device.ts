@@ -1,13 +1,9 @@
-/**
- * Talks to a TPM: one command, one answer. A character device (`/dev/tpmrm0`, the kernel's resource manager) or, for a software
- * TPM, a UNIX socket. It moves bytes and understands none of them.
- */
+/** Exchanges raw commands with a TPM, through a character device (`/dev/tpmrm0`, the kernel's resource manager) or a software TPM's UNIX socket. */
 import { open } from 'node:fs/promises';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 
-/** One open TPM. */
 export interface TpmDevice {
   exchange(command: Uint8Array): Promise<Uint8Array>;
   close(): Promise<void>;

@@ -1,5 +1,5 @@
-/** The expected outcome of asking for a binding the machine does not have. */
+/** The result of asking for a binding that the machine does not support. */
 export interface Unavailable {
-  /** Why, as the rest of a sentence for people. */
+  /** The reason, as the end of a sentence. */
   readonly unavailable: string;
 }

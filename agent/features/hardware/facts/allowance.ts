@@ -1,7 +1,6 @@
 /**
- * What control groups leave of the machine: a container may have 512 MiB on a machine of 8 GiB. Read from the groups of
- * process 1 and above, because that is the fence around everything here; the agent's own unit has a limit of its own
- * (`MemoryMax`) that fences in the agent alone and says nothing about the node. Version 2 first, then 1.
+ * Reads cgroup limits: a container may have 512 MiB on an 8 GiB machine. It uses the groups of process 1 and their parents, which apply to the whole node; the
+ * agent's own `MemoryMax` applies only to the agent. Tries cgroup v2, then v1.
  */
 import type { FactsRoot } from './facts-root.ts';
 
@@ -33,7 +32,7 @@ export function readAllowance(root: FactsRoot): Allowance {
   };
 }
 
-/** Memory the fence still leaves: its limit less what is used and could not be dropped. Null without a limit or a count. */
+/** The memory limit minus unreclaimable usage. Null if either is unknown. */
 export function allowedMemoryLeft(root: FactsRoot, limitBytes: number): number | null {
   const left: number[] = [];
   for (const [controller, current, file] of [

@@ -1,7 +1,6 @@
 /**
- * What a program of the system says, fetched in the background so that a poll never waits for a process: `current` answers
- * with the last report and starts the next when that is older than the interval. Fixed paths and fixed arguments only.
- * Invariant: at most one process runs at a time.
+ * Runs a system program in the background, so that a poll never waits for it. `current` returns the last output and starts a new run if that is older than the
+ * interval. Paths and arguments are fixed, and at most one process runs at a time.
  */
 import { execFile, spawn } from 'node:child_process';
 import { limits } from '#agent/features/hardware/facts/limits.ts';

@@ -1,4 +1,4 @@
-/** Reads what is plugged into the board that work could use: graphics processors, accelerators, cameras, sound, pins. */
+/** Detects devices that workloads can use: GPUs, accelerators, cameras, audio and GPIO. */
 import type { FactsRoot } from './facts-root.ts';
 
 const GPU_VENDORS = new Map([
@@ -7,7 +7,7 @@ const GPU_VENDORS = new Map([
   ['0x8086', 'Intel'],
 ]);
 
-/** Drivers of small boards and the names people know. */
+/** Maps the drivers of small boards to product names. */
 const EMBEDDED_GPUS: readonly (readonly [RegExp, string])[] = [
   [/bcm2835-v3d/, 'VideoCore IV'],
   [/bcm2711-v3d/, 'VideoCore VI'],
@@ -17,7 +17,7 @@ const EMBEDDED_GPUS: readonly (readonly [RegExp, string])[] = [
   [/vivante|powervr|img/, 'embedded GPU'],
 ];
 
-/** The graphics processor with the most promise for computing, by maker. Emulated displays are none. */
+/** The GPU best suited to computing, judged by vendor. Emulated displays do not count. */
 export function readGpu(root: FactsRoot): string | null {
   const found: string[] = [];
   for (const card of root.list('/sys/class/drm')) {
@@ -33,7 +33,7 @@ export function readGpu(root: FactsRoot): string | null {
   return found[0] ?? null;
 }
 
-/** Neural accelerators: the kernel's own class, and the two add-ons people really plug into small boards. */
+/** Detects neural accelerators: the kernel's own class, and two common add-ons for small boards. */
 export function readNpu(root: FactsRoot): string | null {
   if (root.list('/sys/class/hailo_chardev').length > 0) return 'Hailo';
   if (root.list('/sys/class/apex').length > 0) return 'Coral Edge TPU';
@@ -42,7 +42,7 @@ export function readNpu(root: FactsRoot): string | null {
   return /^DRIVER=(.+)$/m.exec(root.text(`/sys/class/accel/${accelerator}/device/uevent`) ?? '')?.[1] ?? 'accelerator';
 }
 
-/** Classes of devices found, sorted: what the skills of the same names rest on. */
+/** The sorted device classes found. Each backs the skill of the same name. */
 export function readDevices(root: FactsRoot): readonly string[] {
   const found = new Set<string>();
   if (root.list('/sys/bus/gpio/devices').some((name) => name.startsWith('gpiochip'))) found.add('gpio');
@@ -54,7 +54,7 @@ export function readDevices(root: FactsRoot): readonly string[] {
     if (/^pcmC\d+D\d+p$/.test(name)) found.add('audio-output');
   }
   for (const video of root.list('/sys/class/video4linux')) {
-    // Decoders, scalers and image processors of the board are video devices too, and no cameras.
+    // The board's decoders, scalers and image processors are video devices too, but not cameras.
     const name = root.text(`/sys/class/video4linux/${video}/name`) ?? '';
     if (name !== '' && !/codec|isp|pispbe|hevc|vpu|decod|encod|rga|hantro|loopback/i.test(name)) found.add('camera');
   }

@@ -1,8 +1,6 @@
 /**
- * Where hardware facts come from: the machine's own `/sys`, `/proc`, `/etc` …, or a staged folder that stands in front of all of
- * them. Readers know nothing but this interface, so a test can be any machine. An absent or unreadable file is an absent fact
- * (`null`), never an error and never a guess. Reads are synchronous: kernel files answer from memory and a poll reads a handful.
- * It must never write, and never fall back to the real machine when staged.
+ * The source of hardware facts: the machine's `/sys`, `/proc` and `/etc`, or a staged folder that replaces them in tests. A missing or unreadable file yields
+ * `null`. Reads are synchronous, because kernel files are served from memory. It never writes, and a staged root never falls back to the real machine.
  */
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,7 +52,7 @@ function readLimited(path: string): Buffer | null {
   try {
     descriptor = openSync(path, 'r');
   } catch (error) {
-    if (error instanceof Error) return null; // absent or not for us: no fact
+    if (error instanceof Error) return null; // missing or not readable
     throw error;
   }
   try {
@@ -66,7 +64,7 @@ function readLimited(path: string): Buffer | null {
     }
     return scratch.subarray(0, length);
   } catch (error) {
-    if (error instanceof Error) return null; // a sensor that cannot be read now (EIO, ENODATA) is no fact
+    if (error instanceof Error) return null; // the sensor cannot be read now (EIO, ENODATA)
     throw error;
   } finally {
     closeSync(descriptor);
@@ -175,8 +173,8 @@ function machineFacts(statePath: string): FactsRoot {
 }
 
 /**
- * How this system is asked whether any time service (chrony, ntpd, timesyncd, a hypervisor's) has set the kernel's clock right.
- * The kernel knows (`adjtimex`), but no file says it.
+ * The command that reports whether a time service (chrony, ntpd, timesyncd, a hypervisor) has synchronised the clock. The kernel exposes this through
+ * `adjtimex` but in no file.
  */
 function clockQuestion(): readonly string[] | null {
   if (existsSync('/run/systemd/system') && existsSync('/usr/bin/timedatectl')) return ['/usr/bin/timedatectl', 'show', '--property=NTPSynchronized', '--value'];

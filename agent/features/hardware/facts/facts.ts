@@ -1,12 +1,12 @@
 /**
- * What has been read, before any judgement: plain data, JSON-safe, `null` for absent. `HardwareRecord` changes only when somebody
- * opens the case (it is kept to compare with after the next boot); `LiveFacts` change by the second.
+ * Raw hardware facts as JSON-safe data, with `null` for absent values. `HardwareRecord` changes only with the hardware, and is stored for comparison after the
+ * next boot. `LiveFacts` change constantly.
  */
 
 /** What a block device is made of. */
 export type StorageKind = 'sd' | 'emmc' | 'nvme' | 'ssd' | 'hdd' | 'virtual' | 'unknown';
 
-/** Whether this is a machine of its own. */
+/** Whether this is a physical machine, a virtual machine or a container. */
 export type Virtualisation = 'none' | 'vm' | 'container';
 
 /** One whole disk or card. */
@@ -22,7 +22,7 @@ export interface Disk {
   readonly root: boolean;
 }
 
-/** A network interface with hardware behind it (in a container: the pair that leads to the LAN). */
+/** A physical network interface or, in a container, the veth that leads to the LAN. */
 export interface NetworkInterface {
   readonly name: string;
   readonly mac: string;
@@ -65,11 +65,11 @@ export interface HardwareRecord {
 /** Facts that change by the second; what a poll reads. */
 export interface LiveFacts {
   readonly temperatureCelsius: number | null;
-  /** Sags right now. */
+  /** The supply voltage is too low right now. */
   readonly underVoltage: boolean | null;
   /** Slowed down right now, by the firmware or by the kernel's thermal governor. */
   readonly throttled: boolean | null;
-  /** Has sagged / was slowed at some moment since boot. */
+  /** Under-voltage or throttling has occurred since boot. */
   readonly underVoltageSinceBoot: boolean | null;
   readonly throttledSinceBoot: boolean | null;
   /** The file system that holds the agent's state has been set read-only (by an error or by a person). */

@@ -4,7 +4,7 @@ export const limits = {
   factFileBytesMax: 256 * 1024,
   /** Entries looked at in one folder of `/sys`. */
   directoryEntriesMax: 512,
-  /** Network cards and disks told of; both travel to every member. */
+  /** Network cards and disks reported; both lists are sent to every member. */
   interfacesMax: 16,
   disksMax: 32,
   /** Entries of the device tree's `compatible`. */
@@ -17,7 +17,7 @@ export const limits = {
   processorsMax: 1_024,
   /** Age at which the firmware's throttling report is fetched again. */
   firmwareReportMs: 5_000,
-  /** Age at which the state of the clock is asked for again; the question may start a service of the system. */
+  /** How often the clock's state is checked; the check may start a system service. */
   clockReportMs: 120_000,
   /** How long `vcgencmd`, `timedatectl`, `vcmailbox` or the machine description may take before it is given up. */
   reportTimeoutMs: 3_000,

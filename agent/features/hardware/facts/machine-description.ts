@@ -1,7 +1,6 @@
 /**
- * What the kernel's files leave open, asked of systeminformation: two functions of an allow-list, no arguments, never anything from
- * outside (the library runs shell commands), loaded only when needed because loading costs start time, and never
- * for a staged machine. Its answer only fills gaps.
+ * Fills gaps in the kernel's files with the systeminformation library. The library runs shell commands, so only two of its functions are called, without
+ * arguments. It is loaded on demand to keep startup fast, and never for a staged machine.
  */
 import type { FactsRoot } from './facts-root.ts';
 import type { HardwareRecord } from './facts.ts';

@@ -1,7 +1,4 @@
-/**
- * Reads what changes only when somebody opens the case: board, processor, memory, operating system. Thin on purpose:
- * every line reads one file and cleans it. What it means is decided elsewhere (`judge/`).
- */
+/** Reads the static facts: board, processor, memory and operating system. `judge/` interprets them. */
 import type { FactsRoot } from './facts-root.ts';
 import type { HardwareRecord, Virtualisation } from './facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
@@ -83,7 +80,7 @@ function usableUuid(text: string | null): string | null {
   return new Set(uuid.replaceAll('-', '')).size <= 2 ? null : uuid;
 }
 
-/** The kernel's word for the architecture, in ours; from the files first, so that a staged machine may differ from this one. */
+/** The architecture under roboNet's name for it. Files take precedence, so that a staged machine can differ from the real one. */
 function readArch(root: FactsRoot, cpuinfo: string): string {
   const names = new Map([
     ['aarch64', 'arm64'],
@@ -100,7 +97,7 @@ function osName(osRelease: string): string {
   return cleanName(/^PRETTY_NAME="?([^"\n]+)"?/m.exec(osRelease)?.[1] ?? null) ?? 'Linux';
 }
 
-/** ARM cores say a part number instead of a name. */
+/** ARM cores report a part number instead of a name. */
 const ARM_PARTS = new Map([
   ['0xd03', 'Cortex-A53'],
   ['0xd04', 'Cortex-A35'],

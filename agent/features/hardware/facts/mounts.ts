@@ -5,7 +5,6 @@ export interface MountSource {
   exists(path: string): boolean;
 }
 
-/** One mounted file system. */
 export interface Mount {
   readonly at: string;
   readonly source: string;

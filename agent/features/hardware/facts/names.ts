@@ -1,7 +1,7 @@
-/** Texts that firmware and drives give themselves, made fit to print and to send. Pure. */
+/** Sanitises names reported by firmware and drives. Pure. */
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 
-/** Without control characters, runs of blanks joined, bounded; `null` for nothing left. */
+/** Removes control characters, collapses whitespace and truncates. Null if nothing is left. */
 export function cleanName(text: string | null): string | null {
   const clean = (text ?? '')
     .replaceAll(/[\p{Cc}\p{Cf}\ufffd\s]+/gu, ' ')
@@ -14,7 +14,7 @@ export function cleanName(text: string | null): string | null {
 const PLACEHOLDERS =
   /^(|0+|f+|none|n\/?a|not (specified|applicable|available)|unknown|default string|to be filled.*|system (serial number|product name|manufacturer)|o\.?e\.?m\.?|123456789|0123456789.*|x+|\.+)$/i;
 
-/** Whether a firmware text says nothing about this one machine. */
+/** Whether a firmware string is a placeholder. */
 export function isPlaceholder(text: string): boolean {
   return PLACEHOLDERS.test(text.trim());
 }

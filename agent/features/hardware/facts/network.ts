@@ -1,17 +1,17 @@
 /**
- * Reads network interfaces that stand for a machine. Bridges, tunnels and the host's ends of containers come and go and are left
- * out; inside a container the one thing that leads to the LAN has no hardware behind it either, and is taken when nothing else is.
+ * Reads the network interfaces that identify a machine. Bridges, tunnels and the host ends of veth pairs are skipped. In a container the LAN interface is
+ * virtual too, and is used if there is no other.
  */
 import type { FactsRoot } from './facts-root.ts';
 import type { NetworkInterface } from './facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 
-/** Names that programs give to interfaces they make; never a LAN card. */
+/** Names of software-created interfaces. */
 const MADE_UP = /^(lo$|veth|docker|br-|virbr|vnet|lxcbr|lxdbr|cni|flannel|cali|cilium|kube|tap|tun|wg|zt|tailscale|dummy|bond|team|ifb|vlan|sit|gre|ip6)/;
-/** Kinds the kernel stacks on other interfaces. A pair (veth) says no kind, macvlan and ipvlan are how containers get on the LAN. */
+/** Interface types stacked on other interfaces. A veth reports no type, and containers use macvlan and ipvlan to reach the LAN. */
 const STACKED = /^DEVTYPE=(bridge|bond|vlan|vxlan|geneve|wireguard|gre)/m;
 
-/** Interfaces that stand for this machine, sorted by name. */
+/** The interfaces that identify this machine, sorted by name. */
 export function readInterfaces(root: FactsRoot): readonly NetworkInterface[] {
   const hardware: NetworkInterface[] = [];
   const paired: NetworkInterface[] = [];

@@ -1,14 +1,11 @@
-/**
- * Reads what changes by the second. A poll every 5 s must stay under 2 ms, so the places to read are found once, when a
- * `Sensors` is made, and a poll only opens those.
- */
+/** Reads the live facts. A poll must take under 2 ms, so the sensor paths are found once, when `Sensors` is created. */
 import type { FactsRoot } from './facts-root.ts';
 import type { LiveFacts } from './facts.ts';
 import { allowedMemoryLeft, readAllowance } from './allowance.ts';
 import { kibibytes, readVirtualisation } from './machine.ts';
 import { mountOf, readMounts } from './mounts.ts';
 
-/** Places found once; `read` opens them again. Holds no facts itself. */
+/** Holds the sensor paths; `read` reads their current values. */
 export class Sensors {
   readonly #root: FactsRoot;
   readonly #temperatures: readonly string[];
@@ -68,7 +65,7 @@ export class Sensors {
   }
 
   #temperature(): number | null {
-    // Sensors answer in thousandths; a broken one answers nonsense (-40, 0, 255), which is no fact.
+    // Sensors report thousandths of a degree. Implausible values from broken ones (-40, 0, 255) are ignored.
     const sane = this.#numbers(this.#temperatures).filter((value) => value > 0 && value < 150_000);
     const hottest = greatest(sane);
     return hottest === null ? null : Math.round(hottest / 100) / 10;
@@ -86,7 +83,7 @@ export function throttledFlags(report: string | null): Record<'underVoltage' | '
   const bits = Number.parseInt(/^(?:throttled=)?(?:0x)?([0-9a-f]+)$/i.exec(report?.trim() ?? '')?.[1] ?? '', 16);
   if (!Number.isSafeInteger(bits)) return null;
   const has = (mask: number): boolean => (bits & mask) !== 0;
-  // 1: sags · 2: clock capped · 4: slowed down · 8: soft temperature limit.
+  // 1: under-voltage · 2: frequency capped · 4: throttled · 8: soft temperature limit.
   return { underVoltage: has(0x1), throttled: has(0xe), underVoltageSinceBoot: has(0x10000), throttledSinceBoot: has(0xe0000) };
 }
 
@@ -130,14 +127,14 @@ function stall(pressure: string | null): number | null {
 
 type Memory = NonNullable<LiveFacts['memory']>;
 
-/** In a container with a limit, the limit is the memory there is. */
+/** A container's memory limit counts as its total memory. */
 function withinAllowance(root: FactsRoot, allowedBytes: number | null, machine: Memory): Memory {
   if (allowedBytes === null || allowedBytes >= machine.bytes) return machine;
   const left = allowedMemoryLeft(root, allowedBytes);
   return { bytes: allowedBytes, availableBytes: left === null ? Math.min(machine.availableBytes, allowedBytes) : Math.min(machine.availableBytes, left) };
 }
 
-/** systemd-timesyncd leaves a file once it has set the clock; for every other time service the kernel is asked. A container's clock is its host's affair. */
+/** systemd-timesyncd creates a file once it has set the clock; for other time services the kernel is asked. A container's clock belongs to its host. */
 function clockSynchronised(root: FactsRoot, contained: boolean): boolean | null {
   if (root.exists('/run/systemd/timesync/synchronized')) return true;
   const report = contained ? null : root.clockReport();

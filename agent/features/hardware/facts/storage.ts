@@ -7,7 +7,7 @@ import { cleanName } from './names.ts';
 
 const SECTOR_BYTES = 512;
 
-/** Whole disks, sorted by name; loop devices, RAM disks and optical drives are none. */
+/** Whole disks, sorted by name. Loop devices, RAM disks and optical drives are skipped. */
 export function readDisks(root: FactsRoot): readonly Disk[] {
   const mounted = rootDevice(root);
   const disks: Disk[] = [];

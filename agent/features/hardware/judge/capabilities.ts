@@ -1,4 +1,4 @@
-/** From facts to what a node can do. Pure. Unknown stays null; a skill is claimed only for a device or a size that was seen. */
+/** Derives a node's capabilities from hardware facts. Pure. Unknown values stay null, and a skill is claimed only if its hardware was detected. */
 import type { Capabilities } from '#mesh/node/state/views.ts';
 import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 import type { Allowance } from '#agent/features/hardware/facts/allowance.ts';
@@ -9,17 +9,17 @@ const DATA_PROCESSING = { cores: 2, memoryBytes: 900 * 1024 * 1024 };
 /** Makers whose graphics processors run inference with the usual software. */
 const COMPUTE_GPUS = new Set(['NVIDIA', 'AMD']);
 
-/** What is known beside the hardware itself. */
+/** Inputs besides the hardware record. */
 export interface Circumstances {
   readonly profile: string;
   readonly agentVersion: string;
   /** Where the agent keeps its state. */
   readonly space: Space | null;
-  /** What control groups leave of the machine. */
+  /** The cgroup limits. */
   readonly allowance: Allowance;
 }
 
-/** What a node announces of itself: never more than it may really use. */
+/** The capabilities that a node announces, capped by its cgroup limits. */
 export function judgeCapabilities(machine: HardwareRecord, facts: Circumstances): Capabilities {
   const record = within(machine, facts.allowance);
   const disk = record.disks.find((candidate) => candidate.root) ?? record.disks[0];
@@ -39,7 +39,7 @@ export function judgeCapabilities(machine: HardwareRecord, facts: Circumstances)
   };
 }
 
-/** The machine as far as this node may use it. */
+/** The hardware record, capped by the cgroup limits. */
 function within(record: HardwareRecord, { memoryBytes, cores }: Allowance): HardwareRecord {
   return {
     ...record,

@@ -1,14 +1,10 @@
-/**
- * The machine before and after: what differs, in plain words, and what that means (PHYS-08). Pure. Only a change of the binding
- * anchor concerns the identity; everything else is a change of what the node can do.
- */
+/** Describes how the hardware has changed. Pure. Only a change of the binding anchor affects the identity; other changes affect capabilities (PHYS-08). */
 import type { Millis } from '#core/time/time.ts';
 import type { Condition } from '#mesh/node/state/views.ts';
 import { bindingFacts } from '#agent/features/hardware/binding/binding-facts.ts';
 import type { Disk, HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 
-/** One difference. */
 export interface HardwareChange {
   readonly what: string;
   /** `null` for "was not there". */
@@ -26,7 +22,7 @@ export interface HardwareDifference {
   readonly text: string;
 }
 
-/** Memory that differs by less than this share is the same memory: kernels reserve a little more or less. */
+/** Smaller differences are ignored, because kernels reserve varying amounts of memory. */
 const MEMORY_TOLERANCE = 0.02;
 
 /** What changed between two readings of one node. */
@@ -96,7 +92,7 @@ function compareDisks(before: readonly Disk[], after: readonly Disk[], note: Not
   for (const disk of come) note(`disk ${disk.name}`, null, disc(disk), 'more storage');
 }
 
-/** The condition that keeps the difference in sight until it is a day old; `null` where nothing changed. */
+/** The condition that shows the change for a day; null if nothing changed. */
 export function hardwareChangedCondition(difference: HardwareDifference, now: Millis): Condition | null {
   if (difference.changes.length === 0) return null;
   const text = difference.changes.map(line).join('; ').slice(0, limits.conditionCharactersMax);

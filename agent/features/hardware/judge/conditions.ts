@@ -1,7 +1,7 @@
 /**
- * From live facts, thresholds and what was known before to conditions with start, end and worst value. Pure: `now` is an input.
- * An open condition is judged against its lower (clearing) threshold, so that a value on the edge does not flap; one that returns
- * within a minute continues the same episode. A fact that is absent raises nothing and keeps nothing raised.
+ * Derives conditions, with start, end and worst value, from live facts and earlier conditions. Pure. An open condition is compared with its lower clearing
+ * threshold so that it does not flap, and one that returns within a minute continues the same episode. A missing fact neither raises a condition nor keeps one
+ * open.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
@@ -10,7 +10,6 @@ import { limits } from '#agent/features/hardware/facts/limits.ts';
 import type { HardwareProfile } from '#agent/features/hardware/profiles/profile.ts';
 import { judges, type Signal } from './signals.ts';
 
-/** Everything one judgement depends on. */
 export interface ConditionInput {
   readonly facts: LiveFacts;
   readonly profile: HardwareProfile;
@@ -31,7 +30,7 @@ export function judgeConditions(input: ConditionInput): readonly Condition[] {
     const goes = signal !== null && !signal.past;
     if (goes) open.push(going(kind, signal, episode, worse, now));
     else if (last !== undefined) cleared.push({ ...last, until: now });
-    // What the board remembers is news only where nothing of the kind has been seen.
+    // The board's since-boot flag matters only if no such condition has been recorded.
     else if (signal !== null && known.length === 0) cleared.push(past(kind, signal, facts, now));
     cleared.push(...known.filter((condition) => condition !== last && !(goes && condition === episode)));
   }
@@ -47,13 +46,13 @@ function going(kind: ConditionKind, signal: Signal, before: Condition | undefine
   return { kind, severity: signal.severity, text: signal.text, value: signal.value, worst, unit: signal.unit, since: before?.since ?? now, until: null };
 }
 
-/** Something the board remembers from before anybody looked: over, and worth knowing. */
+/** A cleared condition from the board's since-boot flag. */
 function past(kind: ConditionKind, signal: Signal, facts: LiveFacts, now: Millis): Condition {
   const since = now - (facts.uptimeSeconds ?? 0) * 1_000;
   return { kind, severity: signal.severity, text: signal.text, value: null, worst: null, unit: signal.unit, since, until: now };
 }
 
-/** What began, ended or got worse between two answers; each is worth an event. */
+/** The conditions that started, ended or worsened between two results. Each becomes an event. */
 export function conditionChanges(
   before: readonly Condition[],
   after: readonly Condition[],

@@ -1,13 +1,13 @@
 /**
- * One judgement per kind of condition: is it there now, how bad is it, and what should a person do. Pure; the thresholds come from
- * the hardware profile, the fixed ones stand here and in docs/reference/hardware.md.
+ * One check per kind of condition: whether it is present, its severity, and advice for the user. Pure. Thresholds come from the hardware profile; the fixed
+ * ones are here and in docs/reference/hardware.md.
  */
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import type { LiveFacts } from '#agent/features/hardware/facts/facts.ts';
 import { limits } from '#agent/features/hardware/facts/limits.ts';
 import type { HardwareProfile } from '#agent/features/hardware/profiles/profile.ts';
 
-/** What one look says about one kind. */
+/** The result of one check. */
 export interface Signal {
   readonly severity: Condition['severity'];
   readonly text: string;

@@ -13,7 +13,7 @@ import raspberryPiZero2W from '../../../../hw-profiles/raspberry-pi-zero-2-w.jso
 import virtualMachine from '../../../../hw-profiles/virtual-machine.json' with { type: 'json' };
 import type { HardwareProfile } from './profile.ts';
 
-// A decoder: JSON imports widen literals to string; the profile test holds every file against the schema.
+// JSON imports widen literals to string. The profile test validates every file against the schema.
 const embedded: readonly unknown[] = [
   container,
   genericArm64Sbc,

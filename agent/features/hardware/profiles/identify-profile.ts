@@ -4,7 +4,7 @@ import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 import { profiles } from './embedded.ts';
 import type { HardwareProfile, MatchRule } from './profile.ts';
 
-/** The profile chosen, and whether the hardware was recognised or a generic profile stands in. */
+/** The chosen profile, and whether it is specific or a generic fallback. */
 export interface IdentifiedProfile {
   readonly profile: HardwareProfile;
   readonly known: boolean;
@@ -17,7 +17,7 @@ export function matchingProfiles(record: HardwareRecord, among: readonly Hardwar
   return among.filter((profile) => profile.match.some((rule) => holds(rule, record))).sort((a, b) => b.rank - a.rank || (a.id < b.id ? -1 : 1));
 }
 
-/** The best profile; unknown hardware gets the generic one of its architecture and is told so. */
+/** The best profile. Unknown hardware gets the generic profile of its architecture. */
 export function identifyProfile(record: HardwareRecord): IdentifiedProfile {
   const best = matchingProfiles(record)[0];
   if (best !== undefined && !best.generic) return { profile: best, known: true, reason: `recognised as ${best.name}${because(record)}` };

@@ -1,6 +1,6 @@
 /**
- * The schema of `hw-profiles/*.json`, as code. A test holds every file against it and keeps `hw-profiles/profile.schema.json`
- * (what editors use) equal to it. Only tests and tools import this file: the agent trusts what was embedded at build time.
+ * The schema of `hw-profiles/*.json`. A test validates every file against it and keeps `hw-profiles/profile.schema.json`, which editors use, in sync. Only
+ * tests and tools import this file.
  */
 import * as z from 'zod';
 import type { HardwareProfile } from './profile.ts';

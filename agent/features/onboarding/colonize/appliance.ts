@@ -1,4 +1,4 @@
-/** The appliance of this machine, seen from the command line: its program, its service, what it has said. */
+/** The colonize appliance as the command line sees it: its executable, service and log. */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
@@ -9,14 +9,14 @@ import { MINUTE } from '#core/time/time.ts';
 import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
 import { type ApplianceFacts, OWN_UNIT_PATH } from './plan.ts';
 
-/** Not the caller's path: root will run it at every boot. */
+/** Ignores the caller's PATH, because root runs this at every boot. */
 const PLACES = [PACKAGED_APPLIANCE.executable, '/usr/local/bin/provision'];
 const SERVICE_ENVIRONMENT = { HOME: '/root', PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
 const ANSWER_MS = 2 * MINUTE;
 const REPORTS_SHOWN = 20;
 const failureSchema = z.object({ error: z.object({ message: z.string(), next: z.string() }) });
 
-/** How the service is now. */
+/** The service's current state. */
 export function applianceFacts(): ApplianceFacts {
   const [ownUnit, isPackaged] = [textAt(OWN_UNIT_PATH), existsSync(PACKAGED_APPLIANCE.unit)];
   const holds = (question: string): boolean =>
@@ -24,7 +24,7 @@ export function applianceFacts(): ApplianceFacts {
   return { ownUnit, options: textAt(APPLIANCE_OPTIONS_PATH), isPackaged, isEnabled: holds('is-enabled'), isActive: holds('is-active') };
 }
 
-/** The `provision` that a service can run; a fault where there is none, or the role would not last. */
+/** Finds a `provision` executable for the service. Throws if there is none or the role would not survive a reboot. */
 export function findProvision(): string {
   if (!hasSystemd())
     throw new Fault('RN-AGENT-042', 'the colonize role needs systemd, which this machine does not have', {
@@ -41,7 +41,7 @@ export function findProvision(): string {
   });
 }
 
-/** One look that adopts nobody, with the folder and the environment of the service: what is wrong is told to the person, not to a journal. */
+/** Runs one scan that adopts nothing, in the service's folder and environment, so that the user sees errors directly. */
 export async function tryOptions(executable: string, words: readonly string[], signal: AbortSignal): Promise<void> {
   const options = { cwd: '/', env: SERVICE_ENVIRONMENT, timeout: ANSWER_MS, signal };
   const said = await new Promise<string | null>((resolve) => {

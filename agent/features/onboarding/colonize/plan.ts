@@ -1,4 +1,4 @@
-/** Switching the role on and off, as steps that can be printed before they are done; none for a machine that is as wanted. Pure. */
+/** Plans the steps that switch the role on or off. The list is empty if nothing needs to change. Pure. */
 import { type ServiceStep, systemctl } from '#agent/service/plan.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, applianceUnit, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
@@ -6,18 +6,18 @@ import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, applianceUnit, PACKAGED_AP
 /** Where the unit is written for a `provision` that came without one. */
 export const OWN_UNIT_PATH = `/etc/systemd/system/${APPLIANCE_UNIT_NAME}`;
 
-/** What is on the machine now. */
+/** The current state of the service. */
 export interface ApplianceFacts {
-  /** Texts of the unit that we wrote and of the file with options; null for none. */
+  /** The contents of the generated unit and of the options file; null if absent. */
   readonly ownUnit: string | null;
   readonly options: string | null;
-  /** The Debian package has brought a unit. */
+  /** The Debian package provides a unit. */
   readonly isPackaged: boolean;
   readonly isEnabled: boolean;
   readonly isActive: boolean;
 }
 
-/** Steps to "watches with these options, now and at every boot". */
+/** The steps that run the appliance with these options, now and at every boot. */
 export function planOn(facts: ApplianceFacts, executable: string, words: readonly string[]): readonly ServiceStep[] {
   const text = `OPTIONS="${words.map(quoted).join(' ')}"\n`;
   const steps = [...unitSteps(facts, facts.isPackaged && executable === PACKAGED_APPLIANCE.executable ? null : applianceUnit(executable))];
@@ -26,7 +26,7 @@ export function planOn(facts: ApplianceFacts, executable: string, words: readonl
   return [...steps, systemctl('reenable', APPLIANCE_UNIT_NAME), systemctl('restart', APPLIANCE_UNIT_NAME)];
 }
 
-/** Steps to "as before". What the appliance remembers stays, and so do the keys that it holds in escrow. */
+/** The steps that remove the service. The appliance's state and its escrowed keys are kept. */
 export function planOff(facts: ApplianceFacts): readonly ServiceStep[] {
   return [
     ...(facts.isEnabled || facts.isActive ? [systemctl('disable', '--now', APPLIANCE_UNIT_NAME)] : []),
@@ -40,7 +40,7 @@ function unitSteps({ ownUnit }: ApplianceFacts, text: string | null): readonly S
   return [text === null ? { kind: 'remove-file', path: OWN_UNIT_PATH } : { kind: 'write-unit', path: OWN_UNIT_PATH, text }, systemctl('daemon-reload')];
 }
 
-/** systemd reads the file, and then takes the value apart: what either would change is refused. */
+/** systemd parses the file and then splits the value. Characters that either step would alter are refused. */
 function quoted(word: string): string {
   if (word === '' || /["'`$\\\p{Cc}]/u.test(word))
     throw new Fault('RN-AGENT-042', `${JSON.stringify(word)} cannot be passed to a service: it is empty, or contains a quote, $, \\ or a control character`);

@@ -1,4 +1,4 @@
-/** All that the running agent has of the role: it sees the folder that systemd keeps beside its own while the appliance runs. */
+/** The agent's view of the colonize role: it checks for the runtime folder that systemd keeps while the appliance runs. */
 import { existsSync } from 'node:fs';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { COLONIZE } from '#agent/platform/peers/colonize-skill.ts';
@@ -12,12 +12,11 @@ export class ColonizeRole {
     this.#isOn = existsSync(this.#folder);
   }
 
-  /** What is announced. */
   get skills(): readonly string[] {
     return this.#isOn ? [COLONIZE] : [];
   }
 
-  /** Look again; null where nothing has changed. */
+  /** Checks again; null if nothing changed. */
   look(): Pick<EventRecord, 'code' | 'severity' | 'text'> | null {
     if (existsSync(this.#folder) === this.#isOn) return null;
     this.#isOn = !this.#isOn;

@@ -1,4 +1,4 @@
-/** The board's face, for who stands before it: the text above the login on every screen and serial line, and its light. */
+/** What a board shows locally: the text above the login prompt on each screen and serial line, and its LED. */
 import { join } from 'node:path';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -11,13 +11,13 @@ import { type ScreenFacts, screenText } from './screen.ts';
 export interface FaceOptions {
   readonly runDirectory: string;
   readonly facts: () => Omit<ScreenFacts, 'isSought'> & { readonly mood: Mood };
-  /** Machines that were made for nothing else: there the screen is ours, and the light speaks by itself. */
+  /** On a dedicated machine, roboNet owns the screen and drives the LED without being asked. */
   readonly isAppliance: boolean;
   readonly light: Light | null;
   readonly log: Log;
 }
 
-/** How long a machine shows itself when asked for. */
+/** How long `robonet blink` lasts. */
 export const SHOWN_MS: Millis = 30 * SECOND;
 
 export class Face {
@@ -30,7 +30,7 @@ export class Face {
     this.#options = options;
   }
 
-  /** Look again at how the machine is, and show it where that changed. */
+  /** Updates the screen and the LED if the state has changed. */
   refresh(): void {
     const { isAppliance, light, facts, runDirectory, log } = this.#options;
     const isSought = performance.now() < this.#soughtUntil;
@@ -49,7 +49,7 @@ export class Face {
     }
   }
 
-  /** Somebody wants to know which box this is. Says what there is to see. */
+  /** Identifies this machine visually. Returns a description of what to look for. */
   showYourself(): string {
     this.#soughtUntil = performance.now() + SHOWN_MS;
     clearTimeout(this.#timer);

@@ -1,16 +1,15 @@
 /**
- * The one light that a board has, for people without a screen: how often it flashes says how the board is. Found among the
- * kernel's lights by name; its usual task (the card's activity) is given back when there is nothing to say.
+ * Drives the board's LED, whose blink pattern shows the state to users without a screen. The LED is found by name, and its usual trigger (card activity) is
+ * restored when all is well.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Millis } from '#core/time/time.ts';
 import { LIGHTS } from '#provisioner/plan/unit.ts';
 
-/** What the light can say. */
 export type Mood = 'fine' | 'looking' | 'waiting' | 'trouble' | 'here';
 
-/** Milliseconds on, off, on, …; repeated. Nothing for "as the board likes". */
+/** Alternating on and off times in milliseconds, repeated. Empty restores the usual trigger. */
 const PATTERNS: Readonly<Record<Mood, readonly Millis[]>> = {
   fine: [],
   looking: [1_000, 1_000],
@@ -30,19 +29,19 @@ export class Light {
   private constructor(folder: string, name: string) {
     this.name = name;
     this.#folder = join(folder, name);
-    // Left behind by an agent that was killed, `none` is nobody's wish: the card's activity is what boards come with.
+    // A killed agent leaves the trigger at `none`. Boards ship with card activity as the trigger.
     const usual = /\[([^\]]+)\]/.exec(this.#read('trigger'))?.[1] ?? 'none';
     this.#usual = usual === 'none' && this.#read('trigger').includes('mmc0') ? 'mmc0' : usual;
     this.#brightest = this.#read('max_brightness').trim() || '1';
   }
 
-  /** The board's light, or null where it has none that may be switched. */
+  /** The board's LED, or null if it has no controllable one. */
   static find(folder = '/sys/class/leds'): Light | null {
     const name = LIGHTS.find((candidate) => existsSync(join(folder, candidate, 'trigger')));
     return name === undefined ? null : new Light(folder, name);
   }
 
-  /** Say this from now on; false where the light cannot be switched. */
+  /** Sets the pattern. Returns false if the LED cannot be controlled. */
   show(mood: Mood): boolean {
     if (mood === this.#mood) return true;
     clearTimeout(this.#timer);

@@ -1,23 +1,21 @@
-/** What a board's own screen says above the login: who it is, how it is, what to do. Pure; `\` would speak to the login program. */
+/** The text above the login prompt: the board's name, its state and what to do. Pure. The login program treats `\` as an escape. */
 import { printable } from '#core/terminal/table.ts';
 
-/** What the lines are made from. */
 export interface ScreenFacts {
   readonly name: string;
   /** Empty where the machine has no identity yet. */
   readonly fingerprint: string;
   /** Name of the mesh it belongs to. */
   readonly mesh: string | null;
-  /** What stands between it and its mesh. */
+  /** Why it has not joined its mesh. */
   readonly reason: string | null;
   readonly addresses: readonly string[];
-  /** What is wrong with the machine itself: its clock, its power, its card. */
+  /** Problems with the machine itself, such as its clock, power or card. */
   readonly conditions: readonly string[];
-  /** Somebody looks for this very machine. */
+  /** `robonet blink` is active. */
   readonly isSought: boolean;
 }
 
-/** The text of the screen. */
 export function screenText({ name, fingerprint, mesh, reason, addresses, conditions, isSought }: ScreenFacts): string {
   const where = addresses.length === 0 ? 'no network address: check the cable or the Wi-Fi settings' : addresses.join(', ');
   const lines = [
@@ -33,7 +31,7 @@ export function screenText({ name, fingerprint, mesh, reason, addresses, conditi
   return `\n${lines.map((line) => printable(line).replaceAll('\\', '/')).join('\n')}\n\n`;
 }
 
-/** An address that a machine gave itself because the network gave none. */
+/** Whether this is a link-local address, assigned because DHCP failed. */
 export function isSelfGiven(address: string): boolean {
   return address.startsWith('169.254.');
 }

@@ -1,4 +1,4 @@
-/** Speaks for cards that cannot: one that stays silent becomes an event, once in a run of the agent, and stands in the status until it is heard of. */
+/** Reports provisioned cards that stay silent: one event per agent run, and a problem in the status until the card appears. */
 import type { PendingBoard } from '#agent/features/discovery/contract.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import type { Log } from '#core/log/log.ts';
@@ -18,11 +18,11 @@ export interface CardWatchOptions {
   readonly log: Log;
 }
 
-/** Has no timer while no card is out. */
+/** Runs no timer while no card is expected. */
 export class CardWatch {
   readonly #options: CardWatchOptions;
   readonly #unsubscribe: () => void;
-  /** By invitation: at how many looks in a row. */
+  /** For each invitation, the number of consecutive checks without a sign of the card. */
   #silences = new Map<string, number>();
   #overdue: readonly SilentCard[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;

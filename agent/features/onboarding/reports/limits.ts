@@ -3,7 +3,7 @@ import { MINUTE } from '#core/time/time.ts';
 
 /** Longest report; more is cut off. */
 export const REPORT_CHARACTERS_MAX = 400;
-/** Reports of one member that become events at another; the rest stay with who made them. */
+/** Reports from one member that another records as events; the rest stay on the sender. */
 export const REPORTS_PER_MINUTE_MAX = 6;
-/** How long a card with an open invitation may be silent; then every member says so, and which machine it is for. */
+/** How long a card with an open invitation may be silent before every member reports it. */
 export const CARD_SILENT_MS_MAX = 10 * MINUTE;

@@ -1,9 +1,8 @@
-/** Something that went wrong outside of any agent, in the words of the program that saw it. */
+/** A failure reported by a program other than the agent. */
 
-/** What it can be about. */
+/** The possible subjects of a report. */
 export const SUBJECTS = ['card', 'update'] as const;
 
-/** One of them. */
 export interface Report {
   readonly about: (typeof SUBJECTS)[number];
   readonly text: string;

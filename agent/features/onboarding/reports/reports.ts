@@ -1,6 +1,6 @@
 /**
- * What goes wrong outside of any agent (a card that was not written, a release that was refused) becomes an event here and at every member that is up.
- * Hearsay: it bears the name of who says it, and decides nothing.
+ * Records failures outside the agent, such as an unwritten card or a refused release, as events on every online member. Reports are unverified: they name their
+ * sender and affect no decision.
  */
 import type { WireHandler } from '#agent/platform/feature.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * `robonet seed apply`: reads the seed on the card and carries it out, as root and before the agent starts. A sound seed is
- * followed once; after that the machine's own files count, until somebody edits the seed again.
+ * `robonet seed apply`: applies the card's seed, as root and before the agent starts. A valid seed is applied once; after that the machine's own files count
+ * until the seed is edited.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -31,13 +31,13 @@ export interface SeedPlaces {
   readonly onlyMesh?: boolean;
 }
 
-/** What is to be done for the seed at hand, and what the agent will be told. */
+/** The steps for a seed, and the report that the agent will read. */
 export interface SeedOrder {
   readonly report: SeedReport;
   readonly steps: readonly SeedStep[];
 }
 
-/** Look at the seed; changes nothing. */
+/** Plans the steps without changing anything. */
 export function seedOrder({ seed, stateDirectory, onlyMesh = false }: SeedPlaces): SeedOrder {
   const file = readTextFile(seed, SEED_BYTES_MAX);
   if (file.kind === 'problem') {
@@ -77,7 +77,7 @@ export function followSeed(places: SeedPlaces, { report, steps }: SeedOrder, onS
     const isDone = attempt(describeSeedStep(step), isNeededToJoin(step), (timeoutMs) => {
       perform(step, places, timeoutMs);
     });
-    // A full card cannot keep the invitation: then the only copy stays where it is.
+    // If a full card could not store the invitation, the only copy must stay in the seed.
     if (step.kind === 'remember-wish' && !isDone) break;
   }
   if (report.state === 'followed' && failures.length + warnings.length === 0 && steps.length > 0)
@@ -130,7 +130,7 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs
   }
 }
 
-/** Over the old bytes, not into a new file: those would stay on the card. */
+/** Overwrites in place; writing a new file would leave the old bytes on the card. */
 function clearInvitation(path: string): void {
   const bytes = withoutInvitation(readFileSync(path));
   if (bytes === null) return;

@@ -1,6 +1,6 @@
 /**
- * The agent's part of a seed: gets this machine into the mesh that was meant and no other, says meanwhile what it waits for,
- * and destroys the invitation when it has served. An invitation that came too late turns into a request, for a person to approve.
+ * The agent's part of applying a seed: joins the intended mesh and no other, reports what it is waiting for, and destroys the invitation after use. An expired
+ * invitation becomes a join request for a person to approve.
  */
 import { hex } from '#core/bytes/bytes.ts';
 import { type FaultCode, isFault } from '#core/errors/fault.ts';
@@ -11,22 +11,22 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { JoinOptions } from '#mesh/node/state/views.ts';
 import type { SeedReport } from '#agent/platform/seed-report.ts';
 
-/** How often is looked whether the wish has come true, or was refused, and how long a refusal that may pass is left alone. */
+/** How often the join state is checked, and the delay before retrying after a temporary refusal. */
 const LOOK_MS: Millis = 2 * SECOND;
 const AGAIN_MS: Millis = 20 * SECOND;
 
-/** Refusals of an invitation that no waiting mends. */
+/** Permanent refusals of an invitation. */
 const SPENT: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-006', 'RN-MESH-007', 'RN-MESH-008', 'RN-MESH-009']);
-/** A person has said no, or the identity is barred: asking on would be a nuisance. */
+/** A person denied the request, or the identity is barred, so the node stops asking. */
 const FINAL: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-013', 'RN-MESH-034']);
 
 export interface NewcomerOptions {
   readonly node: Pick<MeshNode, 'status' | 'join'>;
-  /** Null on machines without a seed: nothing is done for them. */
+  /** Null on machines without a seed. */
   readonly report: SeedReport | null;
   readonly wish: JoinOptions | null;
   readonly destroyWish: () => void;
-  /** What is said of this machine has changed. */
+  /** Called when the advertised state changes. */
   readonly onChange: () => void;
   readonly log: Log;
 }
@@ -40,12 +40,12 @@ export class Newcomer {
     this.#options = options;
   }
 
-  /** Whether this machine was told what to become, and therefore speaks while it is nothing yet. */
+  /** Only a machine with a seed advertises its state before it joins. */
   get hasSeed(): boolean {
     return this.#options.report !== null;
   }
 
-  /** What stands between this machine and its mesh, for people; null for a member, and for machines without a seed. */
+  /** Why this machine has not joined; null for a member or a machine without a seed. */
   reason(): string | null {
     const { node, report, wish } = this.#options;
     const { mesh, state, stateReason } = node.status();
@@ -55,7 +55,7 @@ export class Newcomer {
     return [this.#trouble, stateReason].filter((text) => text !== null).join('; ');
   }
 
-  /** Go on until this machine is a member or a person has said no. Never throws for what others say. */
+  /** Retries until this machine is a member or a person denies it. Refusals never throw. */
   async settle(): Promise<void> {
     const { node, wish, log } = this.#options;
     let next = wish === null ? null : withAddresses(wish);
@@ -72,13 +72,13 @@ export class Newcomer {
           continue;
         }
         if (error.code === 'RN-MESH-010' && next.peers.length > 0) {
-          // Addresses change hands while a card lies on a shelf. Those of the seed stay hints, by the configuration; those of an invitation, by itself.
+          // Addresses may be reassigned before a card is used. The seed's addresses remain as hints in the configuration, and an invitation carries its own.
           this.#say(`a different mesh responded than the one in its seed (${error.message.split(': ')[0] ?? ''})`);
           next = { ...next, peers: [] };
           continue;
         }
         if (FINAL.has(error.code)) return;
-        // The node goes on looking by itself; what it finds, a refusal included, ends the wait.
+        // The node keeps searching on its own. Any result, including a refusal, ends the wait.
         await this.#while(() => ['joining', 'lobby'].includes(node.status().state));
         await this.#pause(AGAIN_MS);
       }
@@ -100,7 +100,7 @@ export class Newcomer {
 
   async #while(condition: () => boolean): Promise<void> {
     while (!this.#stopped.signal.aborted && condition()) {
-      // No event tells of the way into a lobby, or out of it.
+      // No event signals entering or leaving the lobby.
       this.#options.onChange();
       await this.#pause(LOOK_MS);
     }
@@ -121,16 +121,13 @@ export class Newcomer {
   }
 }
 
-/**
- * The addresses that an invitation carries, as if a person had typed them: where the inviting member itself says that the invitation
- * is spent, nobody else has to be waited for.
- */
+/** Treats the invitation's addresses as explicit peers, so that joining stops as soon as the inviter says the invitation is used up. */
 function withAddresses(wish: JoinOptions): JoinOptions {
   const outcome = wish.mode === 'token' ? parseToken(wish.token) : null;
   return outcome?.kind === 'token' ? { ...wish, peers: [...new Set([...wish.peers, ...outcome.token.peers])] } : wish;
 }
 
-/** The same mesh, known by its id, asked for admission; null where the text does not even say which. */
+/** A join request to the invitation's mesh; null if the invitation cannot be parsed. */
 function requestInstead({ token, peers }: JoinOptions & { readonly mode: 'token' }): JoinOptions | null {
   const outcome = parseToken(token);
   if (outcome.kind !== 'token') return null;

@@ -1,6 +1,6 @@
 /**
- * What a seed means for the machine, as steps that can be printed before they are done. Pure. Every step is idempotent. The
- * invitation is in the agent's own folder before it is taken off the card, so a power cut in between loses nothing.
+ * Turns a seed into printable, idempotent steps. Pure. The invitation is stored in the agent's folder before it is removed from the card, so a power cut in
+ * between loses nothing.
  */
 import { stringify } from 'yaml';
 import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
@@ -13,18 +13,18 @@ export type SeedStep =
   | { readonly kind: 'write'; readonly path: string; readonly text: string; readonly mode: number }
   | { readonly kind: 'remove'; readonly path: string }
   | { readonly kind: 'link'; readonly path: string; readonly target: string }
-  /** Programs of the system; `systemctl` only where systemd runs the machine. */
+  /** Runs a system program; `systemctl` only on machines with systemd. */
   | { readonly kind: 'run'; readonly words: readonly [string, ...string[]] }
   | { readonly kind: 'remember-wish'; readonly wish: JoinOptions }
   | { readonly kind: 'clear-invitation' };
 
 const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
-/** The image calls its first wireless card so, whatever bus it sits on. */
+/** The image gives its first wireless card this name on any bus. */
 const WIRELESS = 'wlan0';
 const WPA_PATH = `/etc/wpa_supplicant/wpa_supplicant-${WIRELESS}.conf`;
 const WPA_UNIT = `wpa_supplicant@${WIRELESS}.service`;
 
-/** All steps for a sound seed. With `onlyMesh` the rest is somebody else's business: a system that is not ours. */
+/** All steps for a valid seed. `onlyMesh` leaves out system settings, for operating systems that manage their own. */
 export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
   const { name, labels, peers, time_zone: timeZone } = seed;
   const steps: SeedStep[] = onlyMesh ? [] : [...planReachability(seed)];
@@ -43,7 +43,7 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
   return steps;
 }
 
-/** The steps that count although the rest of a seed is wrong: a board must be reachable to say what it lacks. */
+/** The steps that apply even if the rest of the seed is invalid, so that the board can be reached and report the problem. */
 export function planReachability({ name, wifi, ssh_key: keys }: Reachability): readonly SeedStep[] {
   const steps: SeedStep[] = [];
   if (name !== undefined) steps.push({ kind: 'write', path: '/etc/hostname', text: `${name}\n`, mode: 0o644 }, { kind: 'run', words: ['hostname', name] });
@@ -76,7 +76,7 @@ export function describeSeedStep(step: SeedStep): string {
   }
 }
 
-/** How the board is to get into its mesh; null where the seed says nothing of one. */
+/** The join options; null if the seed names no mesh. */
 function wishOf({ invitation, mesh, peers = [] }: Seed): JoinOptions | null {
   if (invitation !== undefined) return { mode: 'token', token: invitation.replace(/\s+/g, ''), peers };
   return mesh === undefined ? null : { mode: 'request', mesh, expect: null, peers };

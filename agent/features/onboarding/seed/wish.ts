@@ -1,7 +1,4 @@
-/**
- * How this machine is to get into its mesh, from its seed until it is a member. It may hold an invitation: a secret that is
- * destroyed as soon as it has been used.
- */
+/** Stores the seed's join options until the machine is a member. They may contain an invitation, a secret that is destroyed after use. */
 import { join } from 'node:path';
 import { openSync, closeSync, fsyncSync } from 'node:fs';
 import { hex } from '#core/bytes/bytes.ts';
@@ -12,13 +9,13 @@ import { decodeIntent, encodeIntent } from '#mesh/node/state/joiner.ts';
 
 const WISH_BYTES_MAX = 32 * 1024;
 
-/** Keep a wish, in place of any former one. */
+/** Stores the join options, replacing any earlier ones. */
 export function rememberWish(stateDirectory: string, wish: JoinOptions): void {
   ensureDirectory(stateDirectory);
   replaceFile(pathIn(stateDirectory), encodeIntent(wish));
 }
 
-/** The wish that is still open. */
+/** The stored join options, if any. */
 export function openWish(stateDirectory: string): JoinOptions | null {
   const bytes = readWholeFile(pathIn(stateDirectory), WISH_BYTES_MAX);
   return bytes === undefined ? null : (decodeIntent(bytes) ?? null);
@@ -32,7 +29,7 @@ export function isInvitedAlready(stateDirectory: string, wish: JoinOptions): boo
   return parsed?.kind === 'token' && [parsed.token.meshName, hex(parsed.token.meshId), hex(parsed.token.meshId).slice(0, 16)].includes(wish.mesh);
 }
 
-/** It came true, or never will: overwritten first, since removing a file leaves its bytes on the card. */
+/** Overwrites the file before removing it, because removal alone leaves its bytes on the card. */
 export function destroyWish(stateDirectory: string): void {
   const path = pathIn(stateDirectory);
   const bytes = readWholeFile(path, WISH_BYTES_MAX);

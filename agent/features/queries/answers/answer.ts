@@ -1,4 +1,4 @@
-/** What a node looks at to answer a question about itself. */
+/** The inputs that a node uses to answer a question about itself. */
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import type { HealthInterface } from '#agent/features/status/contract.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';

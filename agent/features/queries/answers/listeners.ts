@@ -1,7 +1,7 @@
-/** What listens on this machine, as its kernel tells: what has broken into it may have taken itself out of that. */
+/** Lists listening sockets as the kernel reports them. An intruder with root could hide from this list. */
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 
-/** A socket that waits for others. */
+/** A listening socket. */
 export interface Listener {
   readonly kind: 'tcp' | 'udp';
   readonly port: number;
@@ -12,7 +12,7 @@ export interface Listener {
 /** States of such sockets in `/proc/net`. */
 const LISTENS = { tcp: '0A', udp: '07' } as const;
 
-/** Those that only this machine itself can reach are left out. */
+/** Sockets bound to loopback are left out. */
 export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[] {
   return (['tcp', 'udp'] as const).flatMap((kind) =>
     [`/proc/net/${kind}`, `/proc/net/${kind}6`]
@@ -27,7 +27,7 @@ export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[]
   );
 }
 
-/** The kernel writes words of four bytes in the order of the machine. */
+/** The kernel writes 32-bit words in host byte order. */
 function addressOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex');
   if (bytes.length !== 4 && bytes.length !== 16) return '';
@@ -37,7 +37,7 @@ function addressOf(hex: string): string {
   return shortIpv6((text.match(/.{4}/g) ?? []).join(':'));
 }
 
-/** One spelling for one address; without the name of an interface. */
+/** The canonical form of an address, without its zone. */
 export function shortIpv6(address: string): string {
   return new URL(`http://[${address.replace(/%.*/, '')}]`).hostname.slice(1, -1);
 }

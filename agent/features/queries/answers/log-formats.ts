@@ -1,8 +1,8 @@
-/** How journald, syslog's files and the kernel write down one message. Pure; what is not understood is no message. */
+/** Parses journald, syslog and kernel log lines. Pure. Unrecognised lines are skipped. */
 import { DAY, type Millis, SECOND } from '#core/time/time.ts';
 import type { LogMessage } from './log-message.ts';
 
-/** Nobody reads more of one line. */
+/** Longer lines are truncated. */
 const LINE_CHARACTERS_MAX = 1_000;
 
 /** A line of `journalctl --output=json`. */
@@ -15,7 +15,7 @@ export function journalMessage(line: string): LogMessage | undefined {
   return { priority: Number.isNaN(priority) ? null : priority, at, program, text: wordsIn(journalText(entry['MESSAGE'])) };
 }
 
-/** Programs that write JSON, as this agent does, say it in one of its fields. */
+/** Extracts the message field from programs that log JSON, such as this agent. */
 function wordsIn(text: string | undefined): string {
   if (text?.startsWith('{') !== true) return text ?? '(message too long)';
   const { text: said, msg = said, message = msg } = fieldsOf(text);
