@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import type { Log } from '#core/log/log.ts';
 
-/** Says ready now and alive until stopped. */
+/** Reports readiness, then sends keep-alives until stopped. */
 export interface ServiceNotifier {
   ready(status: string): void;
   stopping(): void;
@@ -25,7 +25,7 @@ export function createNotifier(env: Readonly<Record<string, string | undefined>>
   return {
     ready(status) {
       say('--ready', `--status=${status}`);
-      // The timer runs in the event loop it vouches for: a stuck agent stays silent and is restarted.
+      // The timer runs on the agent's event loop, so a stuck agent goes silent and is restarted.
       if (asked && watchdogMs > 0 && timer === undefined)
         timer = setInterval(() => {
           say('WATCHDOG=1');

@@ -1,7 +1,4 @@
-/**
- * What installing and removing the service means, as steps that can be printed before they are done. Pure. Every step is
- * idempotent; a plan for a machine that is already as wanted is empty.
- */
+/** Plans the printable, idempotent steps that install or remove the service. The plan is empty if nothing needs to change. Pure. */
 
 /** One small change of the system. */
 export type ServiceStep =
@@ -15,12 +12,12 @@ export type ServiceStep =
   | { readonly kind: 'start-supervised' }
   | { readonly kind: 'stop-supervised' };
 
-/** What is on the machine now. */
+/** The current state of the service. */
 export interface ServiceFacts {
   readonly systemd: boolean;
   /** Text of the installed unit, or null. */
   readonly unit: string | null;
-  /** The unit belongs to a Debian package: nobody else removes it. */
+  /** The unit belongs to a Debian package, so only the package removes it. */
   readonly packaged: boolean;
   readonly enabled: boolean;
   readonly active: boolean;
@@ -36,7 +33,7 @@ export interface InstallTarget {
   readonly start: boolean;
 }
 
-/** Steps to "installed, enabled, and running this build". */
+/** The steps that install, enable and start this build. */
 export function planInstall(facts: ServiceFacts, target: InstallTarget): readonly ServiceStep[] {
   if (!facts.systemd) {
     if (!target.start || (facts.supervised && !facts.outdated)) return [];
@@ -54,7 +51,7 @@ export function planInstall(facts: ServiceFacts, target: InstallTarget): readonl
   return steps;
 }
 
-/** Steps to "not there"; with `purge` nothing the agent ever wrote is left. */
+/** The steps that remove the service. `purge` also deletes everything the agent wrote. */
 export function planUninstall(
   facts: ServiceFacts,
   target: { readonly unitPath: string; readonly unitName: string; readonly purge: readonly string[] },

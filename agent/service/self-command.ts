@@ -1,4 +1,4 @@
-/** How this very program is started again: the executable alone, or Node with the script when run from source. */
+/** The command that starts this program: the executable, or Node with the script when run from source. */
 import { realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { buildIdentity } from '#core/node/build-identity.ts';

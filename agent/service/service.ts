@@ -33,7 +33,7 @@ export async function installPlan(start: boolean): Promise<readonly ServiceStep[
   return [...copy, ...accessPlan(), ...planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start })];
 }
 
-/** Release 0.1.0 leaves the executable of a signed update to root alone. */
+/** Release 0.1.0 makes the executable of a signed update accessible only to root. */
 function isPrivate(path: string): boolean {
   return buildIdentity.packaged && (statSync(path).mode & 0o001) === 0;
 }
@@ -74,7 +74,7 @@ export async function perform(steps: readonly ServiceStep[], onStep: (step: Serv
   return warnings;
 }
 
-/** Start what is installed, or a supervised process where nothing is. */
+/** Starts the installed service, or a supervised process if there is none. */
 export async function startService(): Promise<void> {
   requireRoot();
   const facts = await serviceFacts();
@@ -91,7 +91,7 @@ export async function startService(): Promise<void> {
   }
 }
 
-/** Whether the agent runs, and something would start it again when it ended. */
+/** Whether the agent runs under systemd or the supervisor. */
 export async function isServiceRunning(): Promise<boolean> {
   const { active, supervised } = await serviceFacts();
   return active || supervised;
@@ -103,7 +103,7 @@ export async function restartService(): Promise<void> {
   await startService();
 }
 
-/** Stop it; resolves when the process is gone. False when nothing was running. */
+/** Stops the service and waits for the process to exit. Returns false if nothing was running. */
 export async function stopService(): Promise<boolean> {
   requireRoot();
   const facts = await serviceFacts();
@@ -112,7 +112,6 @@ export async function stopService(): Promise<boolean> {
   return facts.active || facts.supervised;
 }
 
-/** Whether systemd runs this machine. */
 export function hasSystemd(): boolean {
   return existsSync('/run/systemd/system');
 }
@@ -206,7 +205,7 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
   return { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' };
 }
 
-/** A fault for everybody else. */
+/** Throws unless this process runs as root. */
 export function requireRoot(): void {
   const uid = process.getuid?.();
   if (uid !== 0) throw new Fault('RN-AGENT-010', `user ${String(uid)} may not change the agent's service`);

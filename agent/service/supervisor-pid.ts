@@ -1,4 +1,4 @@
-/** The supervisor's process id on disk, believed only while that process really is a supervisor. */
+/** The supervisor's PID file. It counts only while that process really is a supervisor. */
 import { readFileSync } from 'node:fs';
 import { RUN_DIRECTORY } from '#agent/platform/paths.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Runs the agent where there is no systemd: starts it, starts it again with back-off when it ends, keeps its log within
- * bounds, and ends with it when told to. The small part of a service manager that is needed, and no more.
- */
+/** A minimal service manager for machines without systemd: it starts the agent, restarts it with backoff, rotates its log, and stops it on request. */
 import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,14 +11,13 @@ import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
 
 const RESTART_MS_MIN = 1_000;
 const RESTART_MS_MAX = 60_000;
-/** An agent that ran this long is started again without delay growing. */
+/** The backoff resets after the agent has run this long. */
 const STABLE_MS = 60_000;
 /** agent.log is moved to agent.log.1 at this size; older lines are gone. */
 const LOG_BYTES_MAX = 1024 * 1024;
 const KILL_MS = 15_000;
 
 export interface SuperviseOptions {
-  /** How the agent is started. */
   readonly command: readonly string[];
   /** Shell commands before each start (provisioner/plan/gate.ts). */
   readonly gate: string;
@@ -31,7 +27,6 @@ export interface SuperviseOptions {
   readonly signal: AbortSignal;
 }
 
-/** The usual places. */
 export function superviseDefaults(command: readonly string[], signal: AbortSignal): SuperviseOptions {
   return { command: [...command, 'agent'], gate: gateScript(command[0] ?? ''), pidPath: PID_PATH, logDirectory: STATE_DIRECTORY, signal };
 }

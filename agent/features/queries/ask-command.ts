@@ -1,4 +1,4 @@
-/** `robonet ask QUESTION`: what nodes say of themselves, equal answers together, or only what sets one apart. */
+/** `robonet ask QUESTION`: shows the nodes' answers, grouped when equal, or only the anomalies. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/features/queries/compare.ts';
@@ -51,7 +51,7 @@ function deadlineOf({ tookMsMax }: Question, invocation: Invocation): number {
   return invocation.number('timeout') ?? tookMsMax + SLACK_MS;
 }
 
-/** Each node is asked by itself, all at once, and its answer shown when it is there; what needs all answers comes at the end. */
+/** Queries the nodes in parallel and prints each answer as it arrives. Comparisons come at the end. */
 async function followAnswers(question: Question, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -70,7 +70,7 @@ async function followAnswers(question: Question, invocation: Invocation, context
   return tellOutcomes(question, (await Promise.all(asked)).flat(), context, invocation.flag('anomalies') ? 'anomalies' : 'missing');
 }
 
-/** Ask all that are meant, and wait as long as the question may take where nobody says how long. */
+/** Queries the selected nodes. The deadline defaults to the question's own. */
 export async function askAll(
   client: AgentClient,
   question: string,
@@ -81,7 +81,7 @@ export async function askAll(
   return await client.call('ask', { question, needs: needs.join(','), on, deadlineMs }, { signal, timeoutMs: deadlineMs + 2 * SLACK_MS });
 }
 
-/** Answers as a table or a comparison; the failed and the silent by name, and in the exit code. */
+/** Prints a table or a comparison. Failed and silent nodes are named and set the exit code. */
 export function tellOutcomes(question: Question, outcomes: readonly Outcome[], { output }: VerbContext, shown: 'answers' | 'anomalies' | 'missing'): ExitCode {
   const answers = outcomes.filter((outcome) => outcome.kind === 'answered');
   const [failed, silent] = (['failed', 'silent'] as const).map((kind) => outcomes.filter((outcome) => outcome.kind === kind));
@@ -100,19 +100,19 @@ export function tellOutcomes(question: Question, outcomes: readonly Outcome[], {
   return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));
 }
 
-/** A node of which there is no answer. */
+/** A node that did not answer. */
 export function missing(outcome: Outcome): { readonly aid: string; readonly name: string; readonly why: string } {
   return { aid: outcome.aid, name: outcome.name, why: outcome.kind === 'answered' ? '' : outcome.why };
 }
 
-/** What sets nodes apart, or why that cannot be said. */
+/** The anomalies, or why there is no comparison. */
 export function anomalyLines(anomalies: readonly Anomaly[], count: number, paint: (text: string) => string): readonly string[] {
   const lines = anomalies.map(({ name, text }) => `${paint(printable(name))}: ${printable(text)}`);
   if (count < COMPARED_MIN) return [...lines, `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes`];
   return lines.length === 0 ? [`no anomalies among ${String(count)} nodes`] : lines;
 }
 
-/** Equal answers in one row; a matrix where every node tells one value of each of the others. */
+/** Merges equal answers into one row, or prints a matrix if each node reports a value per peer. */
 export function answerLines(question: Question, answers: readonly Answered[], dim: (text: string) => string, keepsOrder = false): readonly string[] {
   const { matrix } = question;
   if (matrix !== undefined && answers.length > 1) return matrixLines(question, matrix, answers, dim);
@@ -129,7 +129,7 @@ export function answerLines(question: Question, answers: readonly Answered[], di
   );
 }
 
-/** Columns of a matrix that stand beside each other; the others follow below, with all nodes again. */
+/** Matrix columns shown side by side; the rest continue in further tables. */
 const MATRIX_COLUMNS = 10;
 
 function matrixLines(

@@ -1,6 +1,6 @@
 /**
- * Answers of many nodes beside each other: equal ones together, and what one node has that the others have not. Pure. Only what should be alike is compared: how large a disk is
- * depends on the machine, how full it is does not.
+ * Compares the answers of many nodes: groups equal ones and finds outliers. Pure. Only values that should be alike are compared, such as how full a disk is but
+ * not its size.
  */
 import type { Column, Question, Row, Unit, Value } from './declarations/question.ts';
 import { wordingOf } from './declarations/wording.ts';
@@ -20,11 +20,11 @@ export interface Group {
 /** What sets a node apart. */
 export interface Anomaly {
   readonly name: string;
-  /** The value here, in words; how it is elsewhere. */
+  /** Describes the value here and on the other nodes. */
   readonly text: string;
 }
 
-/** The largest group first, then in the order of the names. Where answers are from makes none different: all sources stand there. Of what machines say, each saying is a group. */
+/** Groups equal answers: the largest group first, then by name. Source columns are merged, not compared. For log messages, each message forms a group. */
 export function groupsOf(question: Question, answers: readonly Answered[]): readonly Group[] {
   if (question.columns.some(({ isSentence }) => isSentence === true)) return sayingsOf(question, answers);
   const sources = question.columns.filter(({ isSource }) => isSource === true).map(({ name }) => name);
@@ -49,7 +49,7 @@ export function groupsOf(question: Question, answers: readonly Answered[]): read
     }));
 }
 
-/** What machines say, once for all that say it: how often together, how long ago at least. The silent ones come last. */
+/** One group per message, with the total count and the latest time. Nodes without messages come last. */
 function sayingsOf({ columns }: Question, answers: readonly Answered[]): readonly Group[] {
   const texts = columns.filter(({ unit }) => unit === 'text');
   const sayings = new Map<string, { readonly names: string[]; row: Row }>();
@@ -71,7 +71,7 @@ function sayingsOf({ columns }: Question, answers: readonly Answered[]): readonl
   return [...said.map(({ names, row }) => ({ names, rows: [row] })), ...(silent.length === 0 ? [] : [{ names: silent.sort(), rows: [] }])];
 }
 
-/** Counts are added up; the rest is from the row that is younger. */
+/** Adds the counts and takes the other values from the newer row. */
 function together(columns: readonly Column[], one: Row, other: Row): Row {
   const age = columns.find(({ unit }) => unit === 'seconds')?.name ?? '';
   const younger = Number(one[age] ?? Number.POSITIVE_INFINITY) <= Number(other[age]) ? one : other;
@@ -79,9 +79,9 @@ function together(columns: readonly Column[], one: Row, other: Row): Row {
   return { ...younger, ...Object.fromEntries(counts) };
 }
 
-/** So many nodes take part in a comparison at least: of two different ones nobody can say which is odd. */
+/** The fewest nodes that can be compared: with two, neither is the outlier. */
 export const COMPARED_MIN = 3;
-/** Differences below this are no news; in the unit itself, and as a share of the usual value. */
+/** Smaller differences are ignored: an absolute amount, and a share of the usual value. */
 const NEWS: Readonly<Partial<Record<Unit, { readonly least: number; readonly share: number }>>> = {
   percent: { least: 25, share: 0 },
   celsius: { least: 12, share: 0 },
@@ -89,11 +89,11 @@ const NEWS: Readonly<Partial<Record<Unit, { readonly least: number; readonly sha
   count: { least: 5, share: 1 },
 };
 
-/** What sets nodes apart, node by node in the order of the names; and what is odd by itself, unless (nearly) all have it alike. */
+/** The anomalies of each node, sorted by name. Includes values that are suspicious in themselves, unless nearly all nodes have them. */
 export function anomaliesOf(question: Question, answers: readonly Answered[]): readonly Anomaly[] {
   const subjects = question.columns.filter(({ isSubject }) => isSubject === true);
   const spoken = (row: Row): string => subjects.map((column) => String(row[column.name] ?? '')).join(' ');
-  // Of what machines say, only what one says that others do not is news.
+  // For log messages, only a message that other nodes lack is an anomaly.
   const isSpeech = subjects.some(({ isSentence }) => isSentence === true);
   const things = new Map<string, Map<string, Row>>();
   for (const { name, rows } of answers)
@@ -106,7 +106,7 @@ export function anomaliesOf(question: Question, answers: readonly Answered[]): r
   const found = [...things].flatMap(([thing, holders]) => {
     const odd = measured.flatMap((column) => oddByItself(thing, column, holders, answers.length));
     if (answers.length < COMPARED_MIN) return odd;
-    // Said once: what is odd by itself is not also odd for being here only.
+    // A suspicious value is not reported again for being unique.
     const present = subjects.length === 0 ? [] : presence(holders, answers.length, spoken);
     const absent = subjects.length === 0 || isSpeech ? [] : absence(thing, holders, answers);
     const compared = [...present, ...absent, ...measured.flatMap((column) => oddValues(thing, column, holders))];
@@ -123,7 +123,7 @@ function oddByItself(thing: string, { name: column, odd }: Column, holders: Read
   });
 }
 
-/** Few of many: one, or a fifth. */
+/** At most one, or a fifth of all. */
 function areFew(count: number, all: number): boolean {
   return count > 0 && count <= Math.max(1, Math.floor(all / 5));
 }

@@ -1,8 +1,11 @@
-/** What takes a while is found out once for all who ask meanwhile, and for as long afterwards as it took: who asks without end keeps this machine busy half of the time at most. */
+/**
+ * Shares a slow computation among concurrent callers, and caches the result for as long as it took. Constant requests therefore keep this machine busy at most
+ * half of the time.
+ */
 import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 
 export class Fresh<Value> {
-  /** What is being found out, or was just now. */
+  /** Running and recently finished computations. */
   readonly #known = new Map<string, Promise<Value>>();
 
   get(what: string, look: () => Promise<Value>): Promise<Value> {

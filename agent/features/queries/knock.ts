@@ -1,6 +1,6 @@
 /**
- * Whether a TCP port answers, found out without doing harm: the connection ends in order. SSH servers report an error where somebody leaves without having said who he is, so they are told; nobody
- * else is told anything.
+ * Probes a TCP port and closes the connection cleanly. SSH servers log an error if a client leaves without a banner, so they are sent one; other services are
+ * sent nothing.
  */
 import { connect } from 'node:net';
 import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
@@ -8,7 +8,7 @@ import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 const SSH = 'SSH-';
 const GREETING = 'SSH-2.0-robonet_knocks\r\n';
 
-/** Comes when nothing is open any more. */
+/** Resolves once the socket is closed. */
 export function answersAt(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });

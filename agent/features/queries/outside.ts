@@ -1,6 +1,7 @@
 /**
- * Which ports of a node others really reach. No machine can say that of itself: a firewall keeps others from what it lists, and who has broken into it is not in its list. So whoever asks knocks too, at
- * the address where its own link with that node ends. At this node another member knocks, and that is all that a member can be made to knock at: the one that asks it. (How: knock.ts.)
+ * Finds which of a node's ports are really reachable. A node's own list is not enough: a firewall may block a port, and an intruder may hide one. So the
+ * requester also probes the address of its link to that node (knock.ts). This node is probed by another member. A member can only be asked to probe the
+ * requester.
  */
 import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
@@ -18,7 +19,7 @@ import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 import { Places } from './places.ts';
 import type { Row } from './declarations/question.ts';
 
-/** A member wants to know how it looks from here: from T1 on. */
+/** A member asks to be probed from here. Requires T1. */
 export const KNOCK_VERB = 'ports.knock?';
 
 const ports = z.array(z.int().min(1).max(65_535)).max(LIMITS.portsMax);
@@ -29,10 +30,10 @@ const address = z
   .refine((host) => isIP(host) !== 0);
 const seen = z.strictObject({ host: address, open: ports });
 
-/** What one member has seen of another. */
+/** The result of one member's probe of another. */
 export interface Seen {
   readonly by: string;
-  /** Where it has knocked. */
+  /** The probed address. */
   readonly host: string;
   readonly open: readonly number[];
 }
@@ -41,14 +42,14 @@ export class Outside {
   readonly #mesh: Pick<MeshNode, 'status' | 'request' | 'linkedHost'>;
   readonly #places = new Places(LIMITS.knocksMax);
   readonly #fresh = new Fresh<Seen>();
-  /** For whom this node knocks, or has just knocked. */
+  /** Members that this node is probing or has just probed. */
   readonly #served = new Set<string>();
 
   constructor(mesh: Pick<MeshNode, 'status' | 'request' | 'linkedHost'>) {
     this.#mesh = mesh;
   }
 
-  /** What a node says of its ports, with what is seen of it from outside. */
+  /** Combines a node's own list of ports with the result of probing it. */
   async complete(node: NodeView, { rows, left }: AnswerRows): Promise<readonly Row[]> {
     const told = rows.flatMap(({ port }) => portOf(port) ?? []);
     const tried = [...new Set([...told, ...WELL_KNOWN_PORTS.keys()])].slice(0, LIMITS.portsMax);
@@ -58,7 +59,7 @@ export class Outside {
     return compareWith(found, rows, left === 0);
   }
 
-  /** Knock at the member who asks, and at nobody else. One at a time for each, and never more than half of the time. */
+  /** Probes the requester and no other host. Each member gets one probe at a time, for at most half of the time. */
   async answer(body: Uint8Array, from: string): Promise<Uint8Array> {
     const question = decodeMessage(wanted, body);
     if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has just scanned that node; try again in a moment');
@@ -78,7 +79,7 @@ export class Outside {
     return { host, open: open.flat() };
   }
 
-  /** The members behind this one in the order of their names, so that not all ask the same. */
+  /** Tries the members that follow this one by name, which spreads the load. */
   async #byAnother(tried: readonly number[]): Promise<Seen> {
     const { self, nodes } = this.#mesh.status();
     const others = nodes.filter((node) => !node.self && node.liveness === 'up' && node.link === 'open').sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -98,14 +99,14 @@ export class Outside {
   }
 }
 
-/** Pure: the node's own word beside what another one has seen. Only of a whole list can be said what is missing in it. */
+/** Merges a node's own list with the probe's result. Only a complete list can show that a port is missing from it. Pure. */
 export function compareWith({ by, host, open }: Seen, listed: readonly Row[], isWhole: boolean): readonly Row[] {
   const rows = new Map<number, Row>();
   for (const row of listed) {
     const port = portOf(row['port']);
     if (port === undefined) continue;
     const isSeen = open.includes(port);
-    // What waits at another address only is not missed here.
+    // A port that listens only on another address is not expected to be open.
     const state = isSeen ? 'open' : isMeant(String(row['state']), host) ? 'closed from outside' : (row['state'] ?? null);
     rows.set(port, { ...row, state, from: by });
   }
@@ -115,7 +116,7 @@ export function compareWith({ by, host, open }: Seen, listed: readonly Row[], is
   return [...rows].sort(([a], [b]) => a - b).map(([, row]) => row);
 }
 
-/** Whether what listens there is to be had at this address, by the word of its machine. */
+/** Whether the port, as the node reports it, listens on this address. */
 function isMeant(word: string, host: string): boolean {
   const addresses = word.slice(LISTENS_ON.length).split(', ');
   return addresses.includes('::') || addresses.includes(isIPv4(host) ? '0.0.0.0' : '::') || addresses.includes(isIPv4(host) ? host : shortIpv6(host));

@@ -1,4 +1,4 @@
-/** So many at one time, the others in their order. */
+/** A semaphore that admits waiters in order. */
 
 export class Places {
   #free: number;

@@ -1,4 +1,4 @@
-/** Asks all nodes that are meant the same question at once, and answers for this one. Loaded when somebody first asks. */
+/** Sends a question to the selected nodes in parallel, and answers questions for this node. Loaded on first use. */
 import * as z from 'zod';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
@@ -39,30 +39,30 @@ const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = {
   addresses,
 };
 
-/** What members ask: the first needs the right `read`, the second `work`. */
+/** The public verb needs the right `read`, and the private one `work`. */
 export const PUBLIC_VERB = 'question?';
 export const PRIVATE_VERB = 'question';
 
-/** Everything that questions have members ask of this node. */
+/** Every verb that members send for queries. */
 export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof KNOCK_VERB;
 
 const asked = z.strictObject({ name: z.string().max(32), bytesMax: z.int().min(0), subject: z.string().max(64).optional() });
-/** What a newcomer may send, and others, in one answer; the frame around it needs a little. */
+/** The size of one answer from a newcomer and from other members, leaving room for the frame. */
 const BYTES_NEWCOMER = 3_600;
 const BYTES = 60_000;
 
-/** What a person asks. */
+/** The user's query. */
 export interface AskRequest {
   readonly question: string;
   readonly needs: string;
-  /** Nodes by name; empty for all that have what is needed. */
+  /** Node names; empty selects all nodes that meet `needs`. */
   readonly on: readonly string[];
   readonly deadlineMs: Millis;
   /** Only rows about this are wanted. A node may skip the work for others. */
   readonly subject?: string | undefined;
 }
 
-/** What came of asking one node. */
+/** The result from one node. */
 export type Outcome =
   | ({ readonly kind: 'answered'; readonly aid: string; readonly name: string } & AnswerRows)
   | { readonly kind: 'failed' | 'silent'; readonly aid: string; readonly name: string; readonly why: string };
@@ -91,7 +91,7 @@ export class Questions {
     this.#outside = new Outside(mesh);
   }
 
-  /** What a member asks of this node. */
+  /** Handles a member's request. */
   async answer(body: Uint8Array, verb: QuestionVerb, from: string): Promise<Uint8Array> {
     if (verb === KNOCK_VERB) return this.#outside.answer(body, from);
     const { name, bytesMax, subject } = decodeMessage(asked, body);
@@ -101,7 +101,7 @@ export class Questions {
     return packAnswer(await this.#own(question, subject), bytesMax);
   }
 
-  /** Every node that is meant, in the order of their names. */
+  /** One outcome per selected node, sorted by name. */
   async ask({ question: typed, needs, on, deadlineMs, subject }: AskRequest): Promise<readonly Outcome[]> {
     const [question, { source }] = [questionOf(typed), this];
     const askAll = (wanted: string, answerOf: (node: NodeView) => Promise<AnswerRows>): Promise<readonly Outcome[]> => {
@@ -137,7 +137,7 @@ export class Questions {
     } catch (error) {
       if (!isFault(error)) throw error;
       if (error.code === 'RN-MESH-021') return { kind: 'silent', aid, name, why: `no answer within ${formatDuration(deadlineMs)}` };
-      // What another node refuses begins with its name.
+      // A remote refusal starts with the node's name.
       const why = error.message.startsWith(`${name}: `) ? error.message.slice(name.length + 2) : error.message;
       return { kind: error.code === 'RN-MESH-023' ? 'silent' : 'failed', aid, name, why };
     } finally {

@@ -1,4 +1,4 @@
-/** Every question that nodes answer about themselves. A new one is declared in `declarations/`, with its words; the compiler then wants what answers it (`questions.ts`). */
+/** Lists every question that nodes answer. Declare a new one in `declarations/` and implement it in `questions.ts`. */
 import { MACHINE_QUESTIONS } from './declarations/machine.ts';
 import { SYSTEM_QUESTIONS } from './declarations/system.ts';
 import { USAGE_QUESTIONS } from './declarations/usage.ts';
@@ -7,10 +7,8 @@ import type { Question } from './declarations/question.ts';
 
 export const QUESTIONS = [...MACHINE_QUESTIONS, ...USAGE_QUESTIONS, ...WATCH_QUESTIONS, ...SYSTEM_QUESTIONS] as const;
 
-/** The name of a question. */
 export type QuestionName = (typeof QUESTIONS)[number]['name'];
 
-/** The question of this name. */
 export function questionOf(name: string): (Question & { readonly name: QuestionName }) | undefined {
   return QUESTIONS.find((question) => question.name === name);
 }

@@ -1,4 +1,4 @@
-/** Values of answers as people read them. */
+/** Formats the values of answers. */
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -15,7 +15,6 @@ const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   seconds: (value) => formatDuration(value * SECOND),
 };
 
-/** A value as people read it. */
 export function cell({ unit }: Pick<Column, 'unit'>, value: Value): string {
   if (value === null) return '-';
   return typeof value === 'number' ? FORMATS[unit](value) : printable(value);

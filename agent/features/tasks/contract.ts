@@ -15,14 +15,14 @@ import type { SiteOutcome, SiteRequest } from './site-command.ts';
 import type { Cancelled, TaskView } from './task.ts';
 import type { RunAllAnswer, RunAnswer, TaskReading } from './tasks.ts';
 
-/** How far a node is out of service. */
+/** The progress of draining a node. */
 export interface DrainView {
   readonly aid: string;
   readonly name: string;
   readonly fingerprint: string;
-  /** `done`: safe to unplug. `cut-short`: it went before that, and `account` has what was put at risk. */
+  /** `done`: safe to unplug. `cut-short`: it went offline too early, and `account` lists what was at risk. */
   readonly stage: 'in-service' | DrainStage | 'cut-short';
-  /** What it still holds alone; null where this node was not told. */
+  /** What only that node holds; null if it has not reported here. */
   readonly account: DrainAccount | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The queue of this node at work: does what the machine in mesh/queue decides. What is asked for here begins at once where there is room; else it waits, also through a restart,
- * and what may be repeated begins again where its node is lost.
+ * Runs this node's queue, carrying out the decisions of the state machine in mesh/queue. A task submitted here starts at once if a node has room. Otherwise it
+ * waits, also across a restart. A repeatable task restarts if its node is lost.
  */
 import { assert } from '#core/errors/assert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -25,7 +25,7 @@ interface Parts {
   readonly peers: Peers;
   readonly launcher: Launcher;
   readonly results: ResultStore;
-  /** Where the queue is kept. */
+  /** The queue file. */
   readonly path: string;
   readonly storage: TaskStorage;
   readonly runningPerOwnerMax: number;
@@ -39,7 +39,7 @@ export interface SchedulingOptions {
   readonly repeatable: boolean;
 }
 
-/** Who asked and waits for an answer. */
+/** A caller that is waiting for the task's placement. */
 interface Asker {
   readonly resolve: (choice: Choice) => void;
   readonly reject: (fault: Fault) => void;
@@ -51,11 +51,11 @@ export class Dispatcher {
   readonly #queue: WorkQueue;
   readonly #asked = new Map<string, Asked & { readonly task: Task }>();
   readonly #askers = new Map<string, Asker>();
-  /** Why nothing more is heard of a task. */
+  /** Why contact with a task was lost. */
   readonly #lost = new Map<string, string>();
-  /** The node that has lost a task last. It is tried after all others: on a bad line it would lose it again. */
+  /** The node that last lost a task. It is tried last, because a bad link would lose the task again. */
   readonly #lostBy = new WeakMap<Task, string>();
-  /** What somebody has cancelled, and how it ends where its node is lost before it has told the end. */
+  /** Cancelled tasks, and the result to record if their node is lost before reporting one. */
   readonly #recalled = new WeakMap<Task, Parameters<Task['end']>[0]>();
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -70,7 +70,7 @@ export class Dispatcher {
       parts.runningPerOwnerMax,
     );
     for (const { order, wish } of kept) {
-      // Nobody is there any more who could write to it.
+      // After a restart no client is left to write its input.
       const task = newTask({ ...order, input: false }, this.#parts.peers.self);
       this.#asked.set(order.id, { order: { ...order, input: false }, wish, task });
     }
@@ -80,7 +80,7 @@ export class Dispatcher {
     this.#wakeLater();
   }
 
-  /** Begins at once where there is room, else it waits; a fault where nobody could ever take it, or the queue is full. */
+  /** Starts the task at once or queues it. Throws if no node could ever run it or the queue is full. */
   async submit(asked: Asked, { owner, priority, repeatable }: SchedulingOptions): Promise<{ readonly choice: Choice; readonly task: Task }> {
     const { order, wish } = asked;
     const choice = fitting(this.#parts.peers.status(), wish, order.command.join('\0'));
@@ -102,7 +102,7 @@ export class Dispatcher {
     return { choice, task };
   }
 
-  /** Nobody wants it any more; false where it does not wait here. */
+  /** Cancels a queued task. Returns false if it is not queued here. */
   withdraw(id: string, reason: string): boolean {
     const task = this.#asked.get(id)?.task;
     if (task?.view.state !== 'waiting') return false;
@@ -110,7 +110,10 @@ export class Dispatcher {
     return true;
   }
 
-  /** End what was asked for here and runs elsewhere. Who cannot be told now is told when it is back, also after a restart; its result is refused. All who have not heard yet. */
+  /**
+   * Cancels a task that was submitted here and runs elsewhere, and returns the nodes not yet notified. An unreachable node is notified when it returns, even
+   * after a restart, and its result is refused.
+   */
   async recall(task: Task, reason: string): Promise<readonly Party[]> {
     const { peers } = this.#parts;
     const { id, by, node, attempt, state, command } = task.view;
@@ -135,7 +138,7 @@ export class Dispatcher {
     return left.slice(0, LIMITS.unreachedMax).map(({ node: aid }) => ({ aid, name: peers.nameOf(aid) }));
   }
 
-  /** Whether that node has confirmed that it does not run it any more, and has told its end or is still telling it. */
+  /** Whether the node has confirmed that the task stopped, and has reported its end or is still doing so. */
   async #endsAt(node: Party, task: Task): Promise<boolean> {
     const { peers } = this.#parts;
     const isThere = (): boolean => peers.online().some(({ aid }) => aid === node.aid);
@@ -174,7 +177,7 @@ export class Dispatcher {
     return output;
   }
 
-  /** Everybody knows its place, and the machine is asked again when it wants to. */
+  /** Updates the queue positions and sets the timer for the state machine's next wake-up. */
   #wakeLater(): void {
     for (const [at, id] of this.#queue.waiting.entries()) this.#asked.get(id)?.task.place(at + 1);
     clearTimeout(this.#timer);
@@ -189,7 +192,7 @@ export class Dispatcher {
     ).unref();
   }
 
-  /** Find a node for it, and have it run there. */
+  /** Places the task and starts it. */
   async #begin(id: string): Promise<void> {
     const asked = this.#asked.get(id);
     assert(asked !== undefined, 'what begins was asked for');
@@ -206,7 +209,7 @@ export class Dispatcher {
         }
         this.#step({ kind: 'try', id, node: node.aid });
         await this.#file.confirmed();
-        // What cannot be kept any more is not sent either: the next start would send it again.
+        // A task that can no longer be stored is not sent, because the next start would send it again.
         if (task.isOver || this.#isClosed) return this.#answer(id, choice);
         try {
           if (await this.#parts.launcher.start(node, { ...order, attempt: task.view.attempt }, task)) {
@@ -219,7 +222,7 @@ export class Dispatcher {
           isFull = true;
         } catch (error) {
           if (!isFault(error)) throw error;
-          // A link that was lost just now comes back, or its node counts as gone soon.
+          // A link that just broke will either return, or its node will soon count as gone.
           if (isUnanswered(error)) isFull = true;
           else refusals.push(error);
         }
@@ -233,7 +236,7 @@ export class Dispatcher {
       if (!isFault(error)) throw error;
       const asker = this.#askers.get(id);
       if (asker !== undefined) {
-        // Who asked is still there: it is told why, and nothing is left of the task.
+        // The caller is still waiting: it gets the error, and the task is forgotten.
         this.#askers.delete(id);
         this.#step({ kind: 'over', id });
         this.#forget(id);
@@ -249,24 +252,24 @@ export class Dispatcher {
     this.#askers.delete(id);
   }
 
-  /** Until its end it is in memory, then in the result store. */
+  /** A task stays in memory until it ends, and then moves to the result store. */
   #watch(task: Task): void {
     const { id } = task.view;
     this.#parts.results.add(task);
     void task.over.then(async () => {
-      if (this.#isClosed && this.#file.has(id)) return; // the next start sees to it
+      if (this.#isClosed && this.#file.has(id)) return; // the next start handles it
       this.#step({ kind: 'over', id });
       if (!this.#queue.entries.some(({ job }) => job.id === id)) this.#asked.delete(id);
       await this.#parts.results.keep(task);
     });
   }
 
-  /** What a restart has interrupted. */
+  /** Resumes a task that a restart interrupted. */
   #takeUp(id: string, node: string | null, attempt: number): void {
     const { results, peers } = this.#parts;
     const task = this.#asked.get(id)?.task;
     if (task === undefined) return;
-    if (results.has(id)) return void setImmediate(() => this.#step({ kind: 'over', id })); // its end was not written to the queue any more
+    if (results.has(id)) return void setImmediate(() => this.#step({ kind: 'over', id })); // it finished, but the queue file was not updated
     task.move({ attempt });
     if (node !== null) task.move({ state: 'running', node: { aid: node, name: peers.nameOf(node) } });
     this.#watch(task);

@@ -1,4 +1,4 @@
-/** What a node that is taken out of service still holds alone, as it tells the others. */
+/** What only a draining node holds, as it reports to the other members. */
 import * as z from 'zod';
 import type { Holding } from '#agent/platform/workloads.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
@@ -10,11 +10,11 @@ import type { TaskView } from './task.ts';
 const heldTask = z.strictObject({
   id: z.string().regex(/^[0-9a-f]{16}$/),
   command: z.string().max(LIMITS.commandCharactersMax),
-  /** Name of the node that asked for it. */
+  /** The name of the submitting node. */
   by: z.string().max(64),
 });
 
-/** Of a vote: none, one that others can follow, the only one of the mesh. */
+/** The node's vote: none, one of several, or the mesh's only one. */
 const VOTES = ['none', 'held', 'only'] as const;
 
 export const accountSchema = z.object({
@@ -22,7 +22,7 @@ export const accountSchema = z.object({
   vote: z.enum(VOTES),
   running: z.array(heldTask).max(LIMITS.namedMax).readonly(),
   results: z.array(heldTask).max(LIMITS.namedMax).readonly(),
-  /** Tasks that are not named. */
+  /** The number of unlisted tasks. */
   more: z.int().min(0),
   /** What the object store still needs it for; absent if nothing. */
   stored: z.strictObject({ bytes: z.int().min(0), hasRecords: z.boolean(), hasKey: z.boolean() }).optional(),
@@ -31,10 +31,9 @@ export const accountSchema = z.object({
 });
 
 export type DrainAccount = z.infer<typeof accountSchema>;
-/** A task that runs there, or whose result is nowhere else. */
+/** A task that runs on the node, or whose result exists only there. */
 export type HeldTask = z.infer<typeof heldTask>;
 
-/** What `accountOf` is made from. */
 export interface Holdings {
   readonly since: number;
   readonly vote: DrainAccount['vote'];
@@ -64,7 +63,7 @@ export function accountOf({ since, vote, running, results, stored, holdings = []
   };
 }
 
-/** What is to be given away next: the vote last, because it is of use until then. `done`: nothing would be missed if it were unplugged now. */
+/** The next thing to hand over. The vote goes last, because it is useful until then. `done` means safe to unplug. */
 export function stageOf({ vote, running, results, stored, held = [] }: DrainAccount): DrainStage {
   if (running.length + results.length > 0 || stored !== undefined || held.some(({ blocks }) => blocks)) return 'tasks';
   return vote === 'none' ? 'done' : 'vote';
@@ -79,7 +78,7 @@ export function storedWords(stored: DrainAccount['stored']): readonly string[] {
   ];
 }
 
-/** Tasks of an account in one line. */
+/** Summarises an account in one line. */
 export function heldWords({ running, results, more, stored, held = [] }: DrainAccount): string {
   const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, submitted on ${by})`).join(', ');
   return [

@@ -1,4 +1,4 @@
-/** `node drain`: taking a node out of service, and following it until it is safe to unplug. */
+/** `robonet node drain`: takes a node out of service and waits until it is safe to unplug. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -18,10 +18,9 @@ import type { DrainView } from './contract.ts';
 import { storedWords } from './drain-account.ts';
 
 const POLL_MS = 300;
-/** A node that was told begins within this. */
+/** How long a node may take to start draining. */
 const BEGIN_MS_MAX = 10 * SECOND;
 
-/** `robonet node drain NODE`. */
 export async function drainNode(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -92,7 +91,7 @@ async function undrain(client: AgentClient, node: NodeView, { stage }: DrainView
   return undefined;
 }
 
-/** Until it is safe or gone, telling what is left whenever that changes. */
+/** Waits until the node is drained or gone, printing what remains whenever that changes. */
 async function settled(client: AgentClient, node: NodeView, { output, signal }: VerbContext): Promise<DrainView> {
   let told = '';
   for (;;) {
@@ -124,7 +123,7 @@ function heldLines({ stage, account }: DrainView): readonly string[] {
   ];
 }
 
-/** Where only a person can go on. */
+/** The steps that need a person. */
 function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainView): readonly string[] {
   const request = approvals.find(
     ({ operation, phase, targets }) => operation === 'voter-remove' && phase === 'open' && targets.some((each) => each.aid === aid),

@@ -1,7 +1,7 @@
 /**
- * Taking this node out of service: nothing new begins here, what runs comes to its end, results that nobody else has are copied, and the mesh gives its vote to
- * another one (mesh/node/voters/voter-selection.ts). Until then the others are told what it still holds, so that they can say what was lost if it is
- * unplugged too early. It may be unplugged as long as `stage` says `done`, and not a moment longer.
+ * Drains this node: no new tasks start, running ones finish, unique results are copied, and the mesh moves its vote (mesh/node/voters/voter-selection.ts).
+ * Meanwhile it reports what it still holds, so that the others can say what was lost if it is unplugged early. It is safe to unplug only while `stage` is
+ * `done`.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { Holding } from '#agent/platform/workloads.ts';
@@ -17,15 +17,14 @@ import { DRAIN_LIMITS as LIMITS } from './limits.ts';
 
 export interface DrainParts {
   readonly node: Pick<MeshNode, 'status' | 'request' | 'record'>;
-  /** Null where this node has never had to do with tasks. */
+  /** Null if this node has never handled tasks. */
   readonly handOver: () => Promise<HandOver | null>;
   /** Undefined if the object store is not in use. */
   readonly stored: () => Promise<DrainAccount['stored']>;
   readonly holdings: () => Promise<readonly Holding[]>;
   readonly since: number;
-  /** Tell the mesh. */
   readonly onStage: (stage: DrainStage) => void;
-  /** This node has left its mesh: there is nobody to give anything to. */
+  /** This node has left its mesh, so there is nobody to hand over to. */
   readonly onLeft: () => void;
   readonly log: Log;
 }
@@ -34,7 +33,7 @@ export class Drain {
   readonly #parts: DrainParts;
   #stage: DrainStage = 'tasks';
   #account: DrainAccount;
-  /** What each member was told last. */
+  /** The last account sent to each member. */
   readonly #told = new Map<string, string>();
   #timer: NodeJS.Timeout | null = null;
   #isOver = false;
@@ -77,7 +76,7 @@ export class Drain {
     const status = node.status();
     this.#account = accountOf({ since, vote: voteOf(status), running, results, stored, holdings });
     const stage = stageOf(this.#account);
-    // The others know what it holds before they hear that it may go, and what it holds again before anything else.
+    // Sends the account before the stage changes, so that members never act on a stale one.
     await this.#tell(status);
     if (stage === this.#stage || this.#isOver) return;
     const wasSafe = this.#stage === 'done';
@@ -87,7 +86,7 @@ export class Drain {
     else if (wasSafe) node.record({ code: 'DRAIN_AGAIN', severity: 'notice', text: 'this node is needed again: it is not safe to unplug' });
   }
 
-  /** Each member once for each change; who is away or does not trust this node yet is told later. */
+  /** Sends each change to each member once. Members that are offline or do not trust this node yet get it later. */
   async #tell({ nodes }: StatusView): Promise<void> {
     const text = JSON.stringify(this.#account);
     const send = (aid: string, account: object): Promise<unknown> => this.#parts.node.request(aid, 'drain.account', encodeMessage(account), 2 * SECOND);

@@ -1,7 +1,4 @@
-/**
- * Nodes that are taken out of service, as the running agent has them: this one (a mark on the disk, so that it stays so after a restart), and what others have told
- * of themselves. What does the work is loaded when there is some.
- */
+/** Tracks draining nodes: this one, with a marker file that survives restarts, and others, from their reports. The code that drains is loaded on demand. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ApiHandlers } from '#agent/platform/contract.ts';
@@ -18,7 +15,7 @@ import type { DrainAccount } from './drain-account.ts';
 import type { Drain, DrainParts } from './drain-progress.ts';
 import type { HandOver } from './hand-over.ts';
 
-/** In the state folder: since when, in milliseconds since 1970. */
+/** A file in the state folder with the start time in Unix milliseconds. */
 const MARK = 'draining';
 const MARK_BYTES_MAX = 64;
 const NOTHING = new Uint8Array(0);
@@ -30,7 +27,7 @@ export interface DrainsOptions {
   readonly handOver: () => Promise<HandOver | null>;
   readonly stored: DrainParts['stored'];
   readonly holdings: DrainParts['holdings'];
-  /** The stage of this node is another one. */
+  /** Called when this node's stage changes. */
   readonly onChange: () => void;
   readonly log: Log;
 }
@@ -42,7 +39,7 @@ export class Drains {
   readonly #mark: string;
   #stage: DrainStage | null = null;
   #own: Promise<Drain> | null = null;
-  /** The last word of each other node, by identity. */
+  /** Each other node's latest account, by AID. */
   readonly #accounts = new Map<string, DrainAccount>();
   #unsubscribe: () => void = () => undefined;
 
@@ -74,12 +71,12 @@ export class Drains {
     };
   }
 
-  /** What this node still has to give away; null while it is in service. */
+  /** What this node still has to hand over; null while it is in service. */
   get stage(): DrainStage | null {
     return this.#stage;
   }
 
-  /** Go on where the last run ended. */
+  /** Resumes a drain from the previous run. */
   start(): void {
     this.#unsubscribe = this.#options.node.onEvent((event) => {
       this.#onEvent(event).catch((error: unknown) => {
@@ -155,7 +152,7 @@ export class Drains {
     return { aid, name, fingerprint, stage: 'cut-short', account: account === null ? null : await this.#atRisk(account) };
   }
 
-  /** Without what some other node has after all. */
+  /** Removes the entries that another node turns out to hold. */
   async #atRisk(account: DrainAccount): Promise<DrainAccount> {
     const handOver = await this.#options.handOver();
     if (handOver === null) return account;

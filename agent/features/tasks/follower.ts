@@ -1,4 +1,4 @@
-/** Copies a task that another node has, while it grows, until it is over: the result then is in two places, and people read it here. */
+/** Mirrors a remote task's output until the task ends, so that the result exists on two nodes and can be read here. */
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
@@ -7,21 +7,21 @@ import type { Peers } from './peers.ts';
 import { interrupted, type Task, type TaskView } from './task.ts';
 import { HEAD_BYTES } from './transcript.ts';
 
-/** What a command that writes as much as it may, and a little more, leaves behind. */
+/** The largest valid transcript. */
 const TRANSCRIPT_BYTES_MAX = LIMITS.outputBytesMax + HEAD_BYTES;
 const PAUSE_MS = SECOND / 2;
 /** Most tasks are over after this many calls, which cost less than opening a stream. */
 const CALLS_BEFORE_STREAM = 2;
 
 export interface FollowOptions {
-  /** `source` does not run it, but has its result: where the task begins again, so does the copy. */
+  /** `source` only holds a copy. If the task restarts, so does the copy. */
   readonly isCopy?: boolean;
   readonly msMax?: Millis;
 }
 
 /**
- * Resolves with null when the task is over, or runs elsewhere by now; else with the reason why it is given up: `source` fell silent, has forgotten it, tells what cannot be, or takes longer
- * than `msMax`. What it says after that is not heard.
+ * Resolves with null when the task ends or moves. Otherwise resolves with the reason for giving up: `source` went silent, forgot the task, sent invalid data or
+ * exceeded `msMax`. Later responses are ignored.
  */
 export async function follow(peers: Peers, source: string, task: Task, { isCopy = false, msMax = Infinity }: FollowOptions = {}): Promise<string | null> {
   const { id, node, attempt } = task.view;
@@ -50,7 +50,7 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
     } catch (error) {
       if (!isFault(error)) throw error;
       if (peers.isClosed) return 'this node is stopping';
-      // A link that was made while the peer was a newcomer takes small answers only, until it is made anew.
+      // A link opened while the peer was a newcomer accepts only small responses until it reconnects.
       if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
       else if (performance.now() - heardAt > LIMITS.silentMsMax) return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;
       else await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
@@ -59,7 +59,9 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
   return null;
 }
 
-/** A copy goes where the task goes, and never back. True where it has begun anew: what came with this answer belongs to another output. */
+/**
+ * Moves the copy to the task's latest attempt, never to an earlier one. Returns true if it restarted; this response's output then belongs to another attempt.
+ */
 function hasMoved(copy: Task, now: TaskView): boolean {
   const { view } = copy;
   const state = now.state === 'waiting' ? 'waiting' : 'running';
@@ -69,7 +71,7 @@ function hasMoved(copy: Task, now: TaskView): boolean {
   return view.attempt !== now.attempt;
 }
 
-/** Nobody will know what became of it. */
+/** Ends the task with an unknown outcome. */
 export function giveUp(task: Task, reason: string): void {
   task.end({ state: 'unknown', exitCode: null, reason: `${reason}: the outcome is unknown`, tookMs: null });
 }

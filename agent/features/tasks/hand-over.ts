@@ -1,4 +1,4 @@
-/** What this node alone has of tasks, for the time when it is taken out of service: what runs or waits here, and results that no other node has. Those are copied to one that stays. */
+/** For draining: finds the tasks that run or wait here and the results that exist only here, and copies those results to a node that stays. */
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './limits.ts';
 import { mostTrusted, notAnswered, type Peers } from './peers.ts';
@@ -8,9 +8,9 @@ import { isOver, type TaskView } from './task.ts';
 export class HandOver {
   readonly #peers: Peers;
   readonly #results: ResultStore;
-  /** Which other node has a result, as it said itself. */
+  /** For each result, a node that has confirmed holding it. */
   readonly #keepers = new Map<string, string>();
-  /** When nobody wanted a result who could be asked. */
+  /** When every reachable node last refused a result. */
   readonly #refusedAt = new Map<string, number>();
 
   constructor(peers: Peers, results: ResultStore) {
@@ -18,7 +18,7 @@ export class HandOver {
     this.#results = results;
   }
 
-  /** What is left after everything was copied that can be. */
+  /** Copies what it can and returns what remains. */
   async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
     const { aid } = this.#peers.mesh.status().self;
     const tasks = this.#results.list();
@@ -32,7 +32,7 @@ export class HandOver {
     return { running: tasks.filter((task) => !isOver(task) && task.node.aid === aid), results: alone.filter((task) => !isKept(task)) };
   }
 
-  /** Those of these tasks whose result no node has that can be reached. */
+  /** The tasks whose result no reachable node holds. */
   async lost<Task extends { readonly id: string }>(tasks: readonly Task[]): Promise<readonly Task[]> {
     const here = this.#results.list();
     const asked = tasks.map(async (task) => {
@@ -43,7 +43,7 @@ export class HandOver {
     return (await Promise.all(asked)).flat();
   }
 
-  /** First whoever should have it already, then the most trusted. */
+  /** Tries the nodes that should already have the result, then the most trusted one. */
   async #place({ id, node, by }: TaskView, staying: readonly NodeView[]): Promise<void> {
     const [best] = mostTrusted(staying);
     const likely = staying.filter(({ aid }) => [node.aid, by.aid, best?.aid].includes(aid));

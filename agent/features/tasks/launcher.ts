@@ -1,4 +1,4 @@
-/** Gets a task to run on a node, this one or another, and keeps up with it there. Knows nothing of queues. */
+/** Starts a task on a local or remote node and follows it. It knows nothing about queues. */
 import type { Spans } from '#agent/platform/telemetry.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
@@ -16,7 +16,7 @@ interface Parts {
   readonly runner: Runner;
   readonly server: TaskServer;
   readonly spans?: Spans | undefined;
-  /** This node is taken out of service. */
+  /** Whether this node is draining. */
   readonly isDraining: () => boolean;
 }
 
@@ -35,12 +35,11 @@ export class Launcher {
     this.#isDraining = isDraining;
   }
 
-  /** The best nodes for it, with how busy they are. */
+  /** The best nodes for the task, with their load. */
   place(constraints: PlacementConstraints, command: readonly string[], mayBeHere = true): Promise<Choice> {
     return place(this.#peers.status(), constraints, command.join('\0'), this.#askBusy(mayBeHere));
   }
 
-  /** The same for several nodes at one time. */
   placeSet(constraints: SetConstraints): Promise<Choice> {
     return placeSet(this.#peers.status(), constraints, this.#askBusy(true));
   }
@@ -52,7 +51,7 @@ export class Launcher {
     };
   }
 
-  /** True when it has begun there, or may have; false where there is no room; a fault where it surely has not begun for another reason. */
+  /** True if the task has or may have started, false if the node is full. Throws if it definitely did not start for another reason. */
   async start({ aid, name, self }: NodeFacts, order: TaskOrder, task: Task): Promise<boolean> {
     const node: Party = { aid, name };
     if (order.outputs !== undefined && !self && !this.#peers.streams.isSupportedBy(aid))
@@ -70,7 +69,7 @@ export class Launcher {
     return true;
   }
 
-  /** Its end was wished for while it was being sent there. */
+  /** Stops a task that was cancelled while it was being sent. */
   async stop({ aid, name, self }: NodeFacts, id: string): Promise<void> {
     if (self) await this.#server.cancel(id, name);
     else await this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered);
@@ -85,7 +84,7 @@ export class Launcher {
     } catch (error) {
       end?.(isUnanswered(error) ? 'no response' : 'refused');
       if (!isUnanswered(error)) throw error;
-      // No answer: the order may have arrived all the same.
+      // The order may have arrived even without a response.
       if ((await this.#isKnownAt(aid, order.id)) === false) throw error;
       return true;
     }
@@ -101,7 +100,7 @@ export class Launcher {
     }
   }
 
-  /** Who does not know a task by now will never begin it. Null where nobody says, also when a lost link had its time to come back. */
+  /** A node that does not know the task by now will never start it. Null if there is no response even after waiting for the link to return. */
   async #isKnownAt(aid: string, id: string): Promise<boolean | null> {
     const question = { id, offset: 0, bytesMax: 0, waitMs: 0 };
     for (let left = LIMITS.askAgainMax; left > 0; left -= 1) {
@@ -112,7 +111,7 @@ export class Launcher {
     return null;
   }
 
-  /** What ran at the very node that asked for it has one copy only: the most trusted other gets one, too. */
+  /** A task that ran on its submitting node has only one copy of its result, so the most trusted peer gets another. */
   async #copyElsewhere(id: string): Promise<void> {
     const [keeper] = mostTrusted(this.#peers.online());
     if (keeper !== undefined) await this.#peers.ask(keeper.aid, 'task.copy', { id }, LIMITS.waitMsMax).catch(notAnswered);

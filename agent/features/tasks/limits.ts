@@ -1,4 +1,4 @@
-/** Bounds of work that nodes do for each other. */
+/** Limits of tasks. */
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const TASK_LIMITS = {
@@ -11,7 +11,7 @@ export const TASK_LIMITS = {
   /** Files given to a command, and the bytes of all of them. */
   filesMax: 64,
   filesBytesMax: 256 * 1024 * 1024,
-  /** How long a command may run where nobody says so, and at most; then its whole process tree is ended. */
+  /** The default and maximum run time of a command; then its whole process tree is killed. */
   timeoutMsDefault: HOUR,
   timeoutMsMax: DAY,
   /** A grant for one run expires if the command has not started within this time. */
@@ -28,55 +28,55 @@ export const TASK_LIMITS = {
   recordAfterMs: 250,
   /** The smallest memory limit that can be requested. */
   memoryBytesMin: 4 * 1024 * 1024,
-  /** Commands at one time, for each processor of a node; above, another node is tried, and where none is left, the command waits. */
+  /** Concurrent commands per processor. A full node is skipped, and if all are full the command is queued. */
   tasksPerCore: 2,
-  /** What a node says that has no room for a further command, as a share of its processors in percent. */
+  /** The load in percent that a full node reports. */
   fullPercent: 1_000,
-  /** Nodes that are asked how busy they are before one is chosen, the best, and how long that may take. */
+  /** How many of the best nodes are asked for their load, and how long they may take to respond. */
   askedMax: 8,
   askedMsMax: 500,
   /** The same time for a node that ranks first because of a preference. */
   preferredMsMax: 3 * SECOND,
-  /** How often a node that did not answer an order is asked whether it has it, as long after each other, before it counts as begun. */
+  /** How often a node that did not acknowledge an order is asked about it before the task is assumed to have started. */
   askAgainMax: 8,
-  /** How long a question to a node may take, on top of the wait that it asks for. */
+  /** How long a request to a node may take, on top of any wait that it asks for. */
   answerMsMax: 10 * SECOND,
-  /** How long a node may take to end a task before it counts as one that cannot be told now, and the most of these that are named. */
+  /** How long a node may take to cancel a task before it counts as unreachable, and how many such nodes are listed. */
   cancelMsMax: 4 * SECOND,
   unreachedMax: 16,
-  /** Longest wait for further output in one question. */
+  /** The longest wait for more output in one request. */
   waitMsMax: 10 * SECOND,
-  /** Output in one answer: to a peer that is a newcomer to us, to others, and to the command line. */
+  /** Output bytes in one response: to a newcomer, to other members, and to the command line. */
   pieceBytesNewcomer: 3_000,
   pieceBytes: 48 * 1024,
   pieceBytesLocal: 512 * 1024,
   /** Standard input through version 1 calls: one chunk, and the unread bytes at which the sender is told to wait. */
   inputPieceBytes: 96 * 1024,
   inputWaitingBytesMax: 1024 * 1024,
-  /** A node that runs a command for us and is silent for so long: the outcome is unknown, and a later one is refused. */
+  /** If the node running a task is silent this long, the outcome is unknown and a later result is refused. */
   silentMsMax: 30 * SECOND,
-  /** Results are kept for so long, in so many files of so many bytes altogether; the oldest go first. */
+  /** The age, number and total size of stored results; the oldest are deleted first. */
   keptMs: DAY,
   keptMax: 1_000,
   keptBytesMax: 128 * 1024 * 1024,
-  /** Results that members bring here at one time, and how long each may take; more are refused, and slower ones are not kept. */
+  /** Concurrent incoming result copies, and how long each may take; more are refused, and slower ones are dropped. */
   copiesMax: 16,
   copyMsMax: 5 * MINUTE,
-  /** What the file of the queue may hold beyond what counts, before it is written anew. */
+  /** Obsolete bytes in the queue file at which it is compacted. */
   queueWasteBytesMax: 4 * 1024 * 1024,
-  /** How often old results are looked for. */
+  /** How often expired results are deleted. */
   sweepMs: 10 * MINUTE,
 } as const;
 
 export const DRAIN_LIMITS = {
-  /** How often a node that is taken out of service looks what it still holds. */
+  /** How often a draining node checks what it still holds. */
   lookMs: SECOND,
-  /** Tasks that it names to the others; of more they hear the number. */
+  /** Tasks that it lists for the other members; the rest are only counted. */
   namedMax: 64,
   /** Characters of a command in that list; more are cut. */
   commandCharactersMax: 80,
-  /** Results that are looked for at other nodes, or copied there, at one time. */
+  /** Results that are looked up or copied concurrently. */
   copiesAtOnce: 16,
-  /** A result that nobody wants who can be asked is offered again after so long. */
+  /** The delay before offering a result again that every reachable node refused. */
   retryMs: 3 * SECOND,
 } as const;

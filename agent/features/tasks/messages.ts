@@ -1,7 +1,4 @@
-/**
- * What nodes say to each other about tasks: see docs/internals/protocols/tasks.md §3. A method that only
- * reads ends with `?`, so that newcomers may ask it, too.
- */
+/** The task messages between nodes (docs/internals/protocols/tasks.md §3). Read-only methods end with `?`, which lets newcomers call them. */
 import * as z from 'zod';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { commandWords, orderFields } from './order.ts';
@@ -27,42 +24,41 @@ const taskSchema = z.strictObject({
   position: z.int().min(1).nullable().default(null),
 });
 
-/** What is asked with each method, and what is answered. */
+/** The request and response of each method. */
 export const MESSAGES = {
-  /** How busy are you? */
+  /** The node's load. */
   'task.busy?': { request: z.strictObject({}), response: z.strictObject({ percent: count }) },
-  /** Run this. Null: there is no room for it now. */
+  /** Starts a task. Null means that the node is full. */
   'task.start': {
     request: z.strictObject({ id, attempt, ...orderFields, proof: z.string().optional() }),
     response: z.strictObject({ task: taskSchema.nullable() }),
   },
-  /** Output from `offset` on, waited for so long; the task as it is then. */
+  /** Long-polls for output from `offset` on, and returns the task's state. */
   'task.read?': {
     request: z.strictObject({ id, offset: count, bytesMax: count, waitMs: z.int().min(0).max(LIMITS.waitMsMax) }),
     response: z.strictObject({ task: taskSchema.nullable(), output: bytes }),
   },
-  /** Standard input from `offset` on; no data: that was all. */
+  /** Standard input from `offset` on; no data closes it. */
   'task.write': {
     request: z.strictObject({ id, offset: count, data: bytes.nullable() }),
     response: z.strictObject({ taken: z.boolean() }),
   },
-  /** End it. `unreached`: who may still run it, and hears of it later. */
+  /** Cancels a task. `unreached` lists the nodes that may still run it and will be notified later. */
   'task.cancel': {
     request: z.strictObject({ id }),
     response: z.strictObject({ task: taskSchema.nullable(), unreached: z.array(party).max(LIMITS.unreachedMax).readonly().default([]) }),
   },
-  /** This node was given up as far as this attempt goes: what comes of it is not heard any more. `ends`: and it is to stop. */
+  /** The submitter has abandoned this attempt and will ignore its result. With `ends`, the task must also stop. */
   'task.dismiss': { request: z.strictObject({ id, attempt, ends: z.boolean() }), response: z.strictObject({}) },
-  /** Keep a copy of what you can read here. */
+  /** Asks the receiver to copy the result from the sender. */
   'task.copy': { request: z.strictObject({ id }), response: z.strictObject({}) },
 } as const;
 
-/** A method of tasks, with its request and its answer. */
 export type TaskMethod = keyof typeof MESSAGES;
 export type RequestOf<Method extends TaskMethod> = z.infer<(typeof MESSAGES)[Method]['request']>;
 export type ResponseOf<Method extends TaskMethod> = z.infer<(typeof MESSAGES)[Method]['response']>;
 
-/** The line with which the file of a result begins. */
+/** Parses the first line of a result file. */
 export function readTaskLine(line: string): TaskView | undefined {
   try {
     return taskSchema.safeParse(JSON.parse(line)).data;

@@ -1,4 +1,4 @@
-/** What a command that is to be run may consist of; checked where a person gives it, and again by the node that runs it. */
+/** The schema of a task order. It is checked on submission and again by the node that runs it. */
 import * as z from 'zod';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
 import { imageReference } from '#agent/platform/workloads/container-spec.ts';
@@ -6,7 +6,7 @@ import { TASK_LIMITS as LIMITS } from './limits.ts';
 
 const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'contains a zero byte' });
 
-/** Its words, the program first. */
+/** The program and its arguments. */
 export const commandWords = z
   .array(plainText)
   .min(1)
@@ -16,7 +16,7 @@ export const commandWords = z
   })
   .readonly();
 
-/** An order without its number. */
+/** An order without its ID. */
 export const orderFields = {
   command: commandWords,
   isSkill: z.boolean().optional(),

@@ -1,4 +1,4 @@
-/** Asking other nodes about tasks: typed requests over the links of the mesh. */
+/** Typed requests about tasks to other nodes. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -27,7 +27,7 @@ export class Peers {
     this.mesh = mesh;
   }
 
-  /** For what hardly changes. A view of the mesh costs as much as it has nodes, and a command for all would make some for each of them. */
+  /** A cached status, for facts that rarely change. Building one is linear in the mesh size, and `run --all` would build several per node. */
   get #lately(): StatusView {
     const at = performance.now();
     if (this.#seen === null || at - this.#seen.at > LATELY_MS) this.#seen = { status: this.mesh.status(), at };
@@ -44,18 +44,17 @@ export class Peers {
     return this.#current;
   }
 
-  /** This node. */
   get self(): Party {
     const { aid, name } = this.#lately.self;
     return { aid, name };
   }
 
-  /** All others that answer now. */
+  /** All other online members. */
   online(): readonly NodeView[] {
     return this.mesh.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');
   }
 
-  /** As people call it; a piece of its identity where it is no member any more. */
+  /** The node's name, or a prefix of its AID if it is no longer a member. */
   nameOf(aid: string): string {
     return this.#lately.nodes.find((node) => node.aid === aid)?.name ?? aid.slice(0, 15);
   }
@@ -65,7 +64,7 @@ export class Peers {
     return decodeMessage(MESSAGES[method].response, answer) as ResponseOf<Name>; // the schema of this very method
   }
 
-  /** What a node knows of a task. What it tells of another one, or more than it was asked for, is no answer. */
+  /** Reads a task's state from a node. Rejects a response that is about another task or too large. */
   async read(aid: string, request: RequestOf<'task.read?'>, timeoutMs?: Millis): Promise<ResponseOf<'task.read?'>> {
     const answer = await this.ask(aid, 'task.read?', request, timeoutMs);
     if ((answer.task === null || answer.task.id === request.id) && answer.output.length <= request.bytesMax) return answer;
@@ -79,26 +78,26 @@ export class Peers {
     else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
   }
 
-  /** How much a peer may send us in one message, by its trust here. */
+  /** How much a peer may send in one message, given its trust here. */
   pieceBytes(aid: string): number {
     const peer = this.#lately.nodes.find((node) => node.aid === aid);
     return peer?.trust?.may.includes('call-read-only') === true ? LIMITS.pieceBytes : LIMITS.pieceBytesNewcomer;
   }
 }
 
-/** Those that are trusted with work, and so with results, the most trusted first. */
+/** The nodes trusted with work and results, the most trusted first. */
 export function mostTrusted(nodes: readonly NodeView[]): readonly NodeView[] {
   return nodes
     .filter(({ trust }) => trust?.may.includes('receive-workloads') === true)
     .sort((a, b) => (b.trust?.score ?? 0) - (a.trust?.score ?? 0) || (a.aid < b.aid ? -1 : 1));
 }
 
-/** Nobody knows whether the request has arrived. */
+/** Whether it is unknown if the request arrived. */
 export function isUnanswered(error: unknown): boolean {
   return isFault(error, 'RN-MESH-021') || isFault(error, 'RN-MESH-023');
 }
 
-/** A member that cannot be asked now, or does not want to answer, has nothing to say. */
+/** Turns a member's failure or refusal into null. */
 export function notAnswered(error: unknown): null {
   if (isFault(error)) return null;
   throw error;

@@ -1,4 +1,4 @@
-/** Where a command goes: the nodes of a status as the routing engine sees them, then the best of them asked how busy they are. */
+/** Places a command: ranks the nodes with the routing engine, then asks the best ones for their load. */
 import { findMember, membersOf, nobodyFits, termsOf } from '#agent/platform/peers/selection.ts';
 import { factsFor } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,22 +15,22 @@ const taskFacts = (node: NodeView): NodeFacts => factsFor(node, 'task');
 export interface PlacementConstraints {
   readonly needs: string;
   readonly prefers: string;
-  /** A node by name, fingerprint or identity, chosen by the person; null leaves it to the mesh. */
+  /** A node chosen by name, fingerprint or AID; null lets the mesh choose. */
   readonly on: string | null;
   /** Set if the task uses the object store: the nodes that hold its inputs. */
   readonly holders?: readonly string[] | undefined;
 }
 
-/** Several nodes that a person wants for the same work. */
+/** Selects several nodes for the same work. */
 export interface SetConstraints extends Omit<PlacementConstraints, 'on'> {
   readonly command: readonly string[];
-  /** A share is one of those that fit. */
+  /** A percentage refers to the nodes that fit. */
   readonly size: Share;
   /** The key of a label over whose values they are spread. */
   readonly spread: string | null;
 }
 
-/** The choice as people and programs see it. */
+/** The placement as the API returns it. */
 export interface PlacementView {
   /** The best first. */
   readonly candidates: readonly {
@@ -45,10 +45,10 @@ export interface PlacementView {
   readonly deciding: string;
 }
 
-/** How busy a node is, percent; null where it does not say, and then it gets nothing. */
+/** A node's load in percent; null if it does not respond, which excludes it. */
 export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | null>;
 
-/** The nodes that could take a command, busy or not, or a fault that says what each lacks. `seed` tells requests apart. */
+/** The nodes that could run a command, ignoring load. Throws a fault that says what each lacks. `seed` varies the order between requests. */
 export function fitting(status: StatusView, constraints: PlacementConstraints, seed: string): Choice {
   const members = membersOf(status);
   const nodes = members.map(taskFacts);
@@ -59,12 +59,12 @@ export function fitting(status: StatusView, constraints: PlacementConstraints, s
   return choice;
 }
 
-/** The best of these by how busy they are. */
+/** Ranks the fitting nodes by load. */
 export async function place(status: StatusView, constraints: PlacementConstraints, seed: string, askBusy: AskBusy): Promise<Choice> {
   const first = fitting(status, constraints, seed);
   if (constraints.on !== null) return first;
   const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
-  // No load outweighs a preference, and so a slow moment must not either.
+  // A preference outranks load, so the preferred node gets longer to respond.
   const patience = (at: number): number => (at === 0 && first.deciding === DECIDED_BY_PREFERENCE ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
   const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
@@ -76,7 +76,10 @@ export async function place(status: StatusView, constraints: PlacementConstraint
     : choice;
 }
 
-/** As many as were wished for, or a fault. All that fit are asked how busy they are: the best of each place may be anywhere in the ranking. */
+/**
+ * Returns the requested number of nodes, or throws. Every fitting node is asked for its load, because each label value's best node may be anywhere in the
+ * ranking.
+ */
 export async function placeSet(status: StatusView, { command, size, spread, ...constraints }: SetConstraints, askBusy: AskBusy): Promise<Choice> {
   const nodes = membersOf(status).map(taskFacts);
   const request = requestOf(constraints, membersOf(status), command.join('\0'));
@@ -114,7 +117,7 @@ function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>
   };
 }
 
-/** Who names a node has decided: neither trust nor load is asked about, needs are. */
+/** An explicitly named node skips the trust and load checks, but must meet `needs`. */
 function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
   const member = findMember(members, on);
   const node = taskFacts(member);
@@ -131,7 +134,6 @@ function chosenByPerson(members: readonly NodeView[], on: string, request: Reque
   return { ranked, fitting: 1, deciding: 'selected by name', misses: [] };
 }
 
-/** See {@link PlacementView}. */
 export function placementView({ ranked, fitting, deciding }: Choice): PlacementView {
   const candidates = ranked.map(({ node: { aid, name, busyPercent }, merits, score }) => ({ aid, name, score, merits: { ...merits }, busyPercent }));
   return { candidates, fitting, deciding: deciding ?? '' };

@@ -1,4 +1,4 @@
-/** The queue on the disk, so that a restart loses nothing: a journal of what has changed, written anew when most of it counts no more. There is none before something waits. */
+/** Persists the queue as a journal, which is compacted when most of it is obsolete. The file is created when the first task has to wait. */
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import type { Loop } from '#agent/platform/health.ts';
@@ -16,13 +16,12 @@ import type { PlacementConstraints } from './placement.ts';
 import type { TaskStorage } from './storage.ts';
 import type { TaskOrder } from './task.ts';
 
-/** What is asked for, with all that it takes to ask again. */
+/** Everything needed to submit a task again. */
 export interface Asked {
   readonly order: TaskOrder;
   readonly wish: PlacementConstraints;
 }
 
-/** A task of the queue. */
 export interface KeptTask extends Asked {
   readonly entry: Entry;
 }
@@ -45,7 +44,7 @@ const keptTask = z.strictObject({
 });
 const record = z.strictObject({ kept: keptTask.optional(), dropped: id.optional() });
 
-/** Beside the folder of the results. */
+/** Next to the results folder. */
 export function queuePath(folder: string): string {
   return `${folder}.queue`;
 }
@@ -57,12 +56,12 @@ export class QueueFile {
   #retry: NodeJS.Timeout | undefined;
   readonly #log: Log;
   readonly #kept = new Map<string, Uint8Array>();
-  /** By task: what the disk does not have yet. */
+  /** Unwritten changes, by task. */
   readonly #news = new Map<string, Uint8Array>();
   #confirmation: Promise<void> | null = null;
   #journal: JournalFile | null = null;
   #keptBytes = 0;
-  /** Without a disk the queue goes on in memory, and is written whole once that works again. */
+  /** After a disk failure the queue continues in memory, and is rewritten once the disk works again. */
   #isBroken = false;
 
   constructor(path: string, { state, health }: TaskStorage, log: Log) {
@@ -72,7 +71,7 @@ export class QueueFile {
     this.#log = log;
   }
 
-  /** What an agent before this one has left. */
+  /** Loads the queue of the previous run. */
   read(): readonly KeptTask[] {
     if (!this.#file.open(existsSync).value) return [];
     const found = new Map<string, KeptTask>();
@@ -94,7 +93,10 @@ export class QueueFile {
     return [...found.values()];
   }
 
-  /** Takes note; on the disk when {@link confirmed} says so. What is dropped goes with the next that is kept: where that is missing, its result says that it is over. */
+  /**
+   * Records changes; they are durable once {@link confirmed} resolves. Removals are written with the next addition; if one is lost, the task's result shows
+   * that it has ended.
+   */
   write(kept: readonly KeptTask[], dropped: readonly string[]): void {
     for (const each of kept) {
       const bytes = encodeMessage({ kept: each });
@@ -108,7 +110,7 @@ export class QueueFile {
     if (kept.length > 0) this.#confirmation ??= new Promise((resolve) => setImmediate(resolve)).then(() => this.#flush());
   }
 
-  /** Settles when the disk has all that was kept so far: one wait for all that comes in one turn, for cards are slow. */
+  /** Resolves when all changes so far are on disk. Changes from one event-loop turn share one sync, because SD cards are slow. */
   confirmed(): Promise<void> {
     return this.#confirmation ?? Promise.resolve();
   }
@@ -139,7 +141,7 @@ export class QueueFile {
     });
   }
 
-  /** A restart finds it. */
+  /** Whether the task would survive a restart. */
   has(each: string): boolean {
     return !this.#isBroken && this.#kept.has(each);
   }
@@ -154,7 +156,7 @@ export class QueueFile {
     clearTimeout(this.#retry);
   }
 
-  /** What another version wrote may say nothing to this one. */
+  /** Tolerates records from another version that cannot be decoded. */
   #understand(bytes: Uint8Array): z.infer<typeof record> {
     try {
       return decodeMessage(record, bytes);
@@ -176,7 +178,7 @@ export class QueueFile {
     this.#kept.delete(each);
   }
 
-  /** What stands in it is not true for long, and the next start would begin what has run meanwhile. */
+  /** Deletes the stale file, because the next start would rerun tasks that have finished since. */
   #discard(): void {
     try {
       this.#file.remove();

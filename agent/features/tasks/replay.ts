@@ -1,4 +1,4 @@
-/** A task at the command line: its output on the streams that it was written to, until it is over, and its end as an exit code. */
+/** Replays a task's output on the original streams until it ends, and turns its result into an exit code. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { isInterrupted, type TaskView } from '#agent/features/tasks/task.ts';
 import { type Stream, TranscriptReader } from '#agent/features/tasks/transcript.ts';
@@ -13,7 +13,7 @@ import type { ResultFiles } from './result-files.ts';
 
 const NAMES = { 1: 'stdout', 2: 'stderr' } as const satisfies Record<Stream, string>;
 
-/** A task that is over, with what it wrote. */
+/** A finished task with its output. */
 export interface Collected {
   readonly task: TaskView;
   readonly stdout: string;
@@ -62,7 +62,7 @@ async function readAll(
     : { ...last, task: { ...last.task, exitCode: EXIT.failed, reason: 'its result files are missing or incomplete' } };
 }
 
-/** The whole of it at once. */
+/** Waits for the task and returns all its output. */
 export async function collect(client: AgentClient, first: TaskView, signal: AbortSignal, files?: ResultFiles): Promise<Collected> {
   const parts = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   const onMove = (_task: TaskView, isAnew: boolean): void => {
@@ -73,8 +73,8 @@ export async function collect(client: AgentClient, first: TaskView, signal: Abor
 }
 
 /**
- * Pass on what the task writes until it is over; its exit code. `extra` goes into the document. With `live` a document for each piece of output comes first, and the
- * last one does not repeat it.
+ * Streams the task's output until it ends, and returns its exit code. `extra` is added to the JSON document. With `live`, each chunk is its own document and
+ * the final one omits the output.
  */
 export async function replay(
   client: AgentClient,
@@ -83,7 +83,7 @@ export async function replay(
   { live, extra, files }: { live: boolean; extra: object; files?: ResultFiles | undefined },
 ): Promise<number> {
   const written = { stdout: '', stderr: '' };
-  // Characters may be cut anywhere: each stream has a decoder that waits for the rest.
+  // A chunk may end inside a character, so each stream has its own streaming decoder.
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   const onMove = (moved: TaskView, isAnew: boolean): void => {
     if (isAnew) {
@@ -113,7 +113,7 @@ export async function replay(
 
 const CANCEL_MS_MAX = 1_900;
 
-/** Ctrl-C, or nobody reads any more: what was started for this terminal ends with it. As it was, where nobody confirms that in time. */
+/** Cancels the task after Ctrl-C or a closed pipe. Returns it unchanged if the cancellation is not confirmed in time. */
 export async function endNow(client: AgentClient, task: TaskView): Promise<TaskView> {
   try {
     return (await client.call('task-cancel', { task: task.id }, { timeoutMs: CANCEL_MS_MAX })).task;
@@ -123,7 +123,7 @@ export async function endNow(client: AgentClient, task: TaskView): Promise<TaskV
   }
 }
 
-/** Nobody has room for it yet. */
+/** The message for a queued task. */
 export function waitWords({ id, position }: TaskView): string {
   return `all suitable nodes are busy: queued at position ${String(position ?? '?')} (cancel with \`robonet task cancel ${id}\`)`;
 }
@@ -139,7 +139,7 @@ function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): stri
   return printable(`${node.name}: ${parts.join(', ')} (replay with \`robonet task ${id}\`)`);
 }
 
-/** Its own exit code where it has one. */
+/** The task's own exit code, if it has one. */
 export function exitOf({ state, exitCode }: TaskView): number {
   if (state === 'done') return exitCode ?? EXIT.failed;
   return state === 'unknown' ? EXIT.unavailable : EXIT.failed;

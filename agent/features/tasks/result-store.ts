@@ -27,11 +27,11 @@ export class ResultStore {
   readonly #running: RunningRecords;
   readonly #folder: string;
   readonly #log: Log;
-  /** What waits or runs, and what is not on the disk yet. */
+  /** Tasks that are queued, running or not yet written. */
   readonly #fresh = new Map<string, Task>();
-  /** What is on the disk. */
+  /** Results on disk. */
   readonly #kept = new Map<string, TaskView>();
-  /** The one that was read last: whoever reads a result does so piece by piece. */
+  /** Caches the result that was opened last, because results are read in chunks. */
   #opened: Promise<Task | undefined> = Promise.resolve(undefined);
   /** An upper bound of the stored output, corrected by each sweep. */
   #bytes = 0;
@@ -74,7 +74,7 @@ export class ResultStore {
     this.unfinished = recorded.filter(({ id }) => !this.#kept.has(id));
   }
 
-  /** A task that is not over, here or elsewhere. */
+  /** Adds an unfinished task, local or remote. */
   add(task: Task, isCopy = false): void {
     this.#fresh.set(task.view.id, task);
     if (!this.#kept.has(task.view.id)) this.#keptAt.delete(task.view.id);
@@ -83,16 +83,15 @@ export class ResultStore {
     this.#onAdd?.(task);
   }
 
-  /** Whether there is one of this number. */
   has(id: string): boolean {
     return this.#fresh.has(id) || this.#kept.has(id);
   }
 
-  /** By its whole number. */
+  /** Takes the full ID. */
   async get(id: string): Promise<Task | undefined> {
     const fresh = this.#fresh.get(id);
     if (fresh !== undefined || !this.#kept.has(id)) return fresh;
-    // One after the other: many readers of large results are more than a small board has memory for.
+    // Opens one result at a time; several large ones would exhaust a small board's memory.
     this.#opened = this.#opened.then((last) => (last?.view.id === id ? last : this.#open(id)));
     return this.#opened;
   }
@@ -112,19 +111,19 @@ export class ResultStore {
     }
   }
 
-  /** Everything that is known here, the newest first. */
+  /** All known tasks, the newest first. */
   list(): readonly TaskView[] {
     return [...[...this.#fresh.values()].map(({ view }) => view), ...this.#kept.values()].sort((a, b) => b.startedAt - a.startedAt);
   }
 
-  /** What was added is over: from memory to the disk. Where that cannot be written it stays in memory. */
+  /** Moves a finished task to disk. It stays in memory if the write fails. */
   keep(task: Task): Promise<void> {
     const written = this.#keep(task).finally(() => this.#writing.delete(written));
     this.#writing.add(written);
     return written;
   }
 
-  /** Settles when everything is on the disk that was to be kept. */
+  /** Waits for pending writes. */
   async close(): Promise<void> {
     await Promise.all(this.#writing);
     clearTimeout(this.#retry);
@@ -133,7 +132,7 @@ export class ResultStore {
 
   async #write(task: Task): Promise<void> {
     const { view } = task;
-    if (this.#fresh.get(view.id) !== task) return; // it was begun anew meanwhile, or forgotten
+    if (this.#fresh.get(view.id) !== task) return; // it was restarted or forgotten meanwhile
     const path = this.#path(view.id);
     try {
       const bytes = Buffer.concat([utf8(lineOf(view)), task.transcript.read(0, view.outputBytes)]);
@@ -178,7 +177,7 @@ export class ResultStore {
     this.#owners.set(id, owner);
   }
 
-  /** As if it had never been here. */
+  /** Removes every trace of a task. */
   forget(id: string): void {
     this.#opened = this.#opened.then(() => undefined);
     this.#fresh.delete(id);
@@ -220,7 +219,7 @@ export class ResultStore {
     this.#bytes = bytes;
   }
 
-  /** A power cut often leaves a new result empty, which is within its promise. */
+  /** A power cut often leaves a new result empty. That is expected, because results are not synced. */
   #setAside(name: string, size: number): void {
     if (size === 0) return this.#remove(name);
     this.#file.reportDamage(`${name} cannot be read`);

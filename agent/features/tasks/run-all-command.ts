@@ -1,4 +1,4 @@
-/** `robonet run --all`: the same command on many nodes, at once or in waves, equal results together. */
+/** `robonet run --all`: runs one command on many nodes, at once or in waves, and groups equal results. */
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -31,7 +31,7 @@ interface RunAllOptions {
   /** Result files go into a subfolder for each node. */
   readonly outputFolder?: string | undefined;
   readonly dryRun: boolean;
-  /** Each result is shown when it is there, instead of equal ones together at the end. */
+  /** Prints each result as it arrives instead of grouping them at the end. */
   readonly live: boolean;
 }
 
@@ -39,11 +39,11 @@ interface WaveOptions extends Pick<RunAllOptions, 'files' | 'live' | 'outputFold
   readonly input: SharedInput | undefined;
 }
 
-/** What came of it so far. */
+/** The results so far. */
 interface Progress {
   readonly results: readonly Collected[];
   readonly refused: RunAllAnswer['refused'];
-  /** Who did not get it, because it had failed on too many others. */
+  /** Nodes that were skipped because too many others failed. */
   readonly held: readonly Party[];
 }
 
@@ -53,7 +53,7 @@ export function careOf(invocation: Invocation): Care {
   return { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
 }
 
-/** Waits for all of them, at most as long as the command may take anyway; Ctrl-C ends it everywhere. */
+/** Waits for all nodes, up to the command's timeout. Ctrl-C cancels it everywhere. */
 export async function runEverywhere(
   client: AgentClient,
   request: RunAllRequest,
@@ -66,7 +66,7 @@ export async function runEverywhere(
   if (!isCareful && !dryRun)
     return report(await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }), context, live);
   const nodes = select(await client.call('status', {}, { signal }), request);
-  // Who is away vouches for nobody: it comes last.
+  // Offline nodes go last, because they are useless as canaries.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
   const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
   if (!dryRun)
@@ -92,7 +92,7 @@ async function runWaves(
     output.note(
       output.notePalette.dim(`batch ${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`),
     );
-    // A canary that has said nothing has not done well, either.
+    // A silent canary counts as failed.
     const missed = care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
     if (signal.aborted || !mayGoOn(missed, at + 1, total, care)) {
       const held = waves.slice(at + 1).flat();

@@ -1,4 +1,4 @@
-/** `robonet run`, `task`, `tasks`: a command where it fits, its result from anywhere. */
+/** `robonet run`, `task` and `tasks`. */
 import { userInfo } from 'node:os';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { RunAnswer, RunRequest } from '#agent/features/tasks/tasks.ts';
@@ -24,7 +24,6 @@ import { ResultFiles } from './result-files.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
-/** `robonet run … -- COMMAND`. */
 export async function runCommand(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -151,7 +150,7 @@ function resultFilesOf({ id }: TaskView, invocation: Invocation): ResultFiles {
   return new ResultFiles(id, invocation.texts('output'), invocation.text('outputDir') ?? '.');
 }
 
-/** Candidates with their points, the best first. */
+/** The candidates with their scores, the best first. */
 export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: (text: string) => string, chosenCount = 1): readonly string[] {
   const chosen = chosenCount === 1 ? `${printable(candidates[0]?.name ?? '-')} is` : `these ${String(chosenCount)} are`;
   const merits = Object.keys(candidates[0]?.merits ?? {});
@@ -165,7 +164,6 @@ export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: 
   return [...renderTable(headings, rows, dim), `${String(fitting)} node${fitting === 1 ? ' matches' : 's match'}; ${chosen} chosen: ${printable(deciding)}`];
 }
 
-/** `robonet task ID`. */
 export async function showTask(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
@@ -176,7 +174,6 @@ export async function showTask(invocation: Invocation, context: VerbContext): Pr
   return replay(client, task, context, { live: invocation.flag('follow'), extra: {}, files: resultFilesOf(task, invocation) });
 }
 
-/** `robonet task cancel ID`. */
 export async function cancelTask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const id = invocation.argument(0) ?? '';
@@ -195,7 +192,6 @@ export async function cancelTask(invocation: Invocation, context: VerbContext): 
   return EXIT.tryAgain;
 }
 
-/** `robonet tasks`. */
 export async function listTasks(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const tasks = await clientFor(invocation).call('tasks', {}, { signal });
   output.document('tasks', { tasks });

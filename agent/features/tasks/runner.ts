@@ -1,4 +1,4 @@
-/** Runs commands in the sandbox of this machine, as many at one time as it can bear; everything that a command started ends with it. */
+/** Runs commands in this machine's sandbox, up to its slot limit. A command's child processes end with it. */
 import { availableParallelism, loadavg } from 'node:os';
 import type { Readable } from 'node:stream';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
@@ -21,7 +21,7 @@ interface Running {
   readonly finished: Promise<void>;
   /** Bytes of standard input taken so far. */
   taken: number;
-  /** Why it is being ended; null while nobody wants that. */
+  /** Why it is being stopped; null if it is not. */
   ending: { readonly state: TaskEnd; readonly reason: string } | null;
 }
 
@@ -33,7 +33,7 @@ export class Runner {
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
-  /** The sandbox is looked for when it is first needed; its fault is the answer to whoever asked. */
+  /** The sandbox is located on first use, and a failure goes to that caller. */
   constructor(launcher: () => Promise<Launch>, skills: Skills = {}, provided: SkillProvider = () => undefined, attachStore?: StoreAttacher) {
     this.#attachStore = attachStore;
     this.#provided = provided;
@@ -45,12 +45,11 @@ export class Runner {
     return this.#running.size;
   }
 
-  /** See {@link busyPercentOf}. */
   get busyPercent(): number {
     return busyPercentOf(loadavg()[0] ?? 0, availableParallelism(), this.#running.size >= this.slots);
   }
 
-  /** Start it; a fault means that nothing has run. */
+  /** Starts the task. If this throws, nothing has run. */
   async start(order: TaskOrder & Access, task: Task): Promise<void> {
     const launch = await this.#launcher();
     const store = usesStore(order) ? await this.#attachStore?.(order) : undefined;
@@ -119,11 +118,12 @@ export class Runner {
   }
 
   /**
-   * Standard input from `offset` on; null ends it. False: it does not read at the moment, bring the same again. What was taken before is not taken twice.
+   * Writes standard input from `offset` on; null closes it. Returns false if the task is not reading, and the caller must retry. Bytes already accepted are
+   * skipped.
    */
   async write(id: string, offset: number, data: Uint8Array | null): Promise<boolean> {
     const running = this.#running.get(id);
-    if (running === undefined) return true; // it has ended, and nobody reads what is left
+    if (running === undefined) return true; // it has ended, so the input is dropped
     const { stdin } = running.child;
     if (stdin === null || stdin.destroyed) return true;
     if (offset !== running.taken) return offset < running.taken;
@@ -156,7 +156,7 @@ export class Runner {
     return running.live.read(signal);
   }
 
-  /** End it and all that it has started. False where it does not run here. */
+  /** Kills the task and its children. Returns false if it does not run here. */
   stop(id: string, state: TaskEnd, reason: string): boolean {
     const running = this.#running.get(id);
     if (running === undefined) return false;
@@ -168,7 +168,7 @@ export class Runner {
     return true;
   }
 
-  /** The agent ends: so does all that it runs for others. */
+  /** Stops all tasks when the agent stops. */
   async close(): Promise<void> {
     const ended = [...this.#running.values()].map(({ finished }) => finished);
     for (const id of this.#running.keys()) this.stop(id, 'unknown', interrupted("the node's agent was stopped while the task was running"));
@@ -176,7 +176,7 @@ export class Runner {
   }
 }
 
-/** Share of the processors in use, percent. `fullPercent` where no further command is taken, and only there: a machine that is overloaded by other work has room all the same. */
+/** Processor load in percent. Only a node without a free slot reports `fullPercent`; one that is busy with other work still accepts tasks. */
 export function busyPercentOf(load: number, processors: number, isFull: boolean): number {
   return isFull ? LIMITS.fullPercent : Math.min(LIMITS.fullPercent - 1, Math.round((100 * load) / processors));
 }

@@ -1,6 +1,5 @@
 /**
- * A command that another mesh asks for: what it is on the way, and its run here. Its number follows from the request, so that whoever
- * becomes the gateway meanwhile finds it; it is never begun twice.
+ * Encodes and runs a command requested by another mesh. The task ID derives from the request, so a new gateway can find the task and it never starts twice.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -11,12 +10,12 @@ import { isOver } from './task.ts';
 import type { Tasks } from './tasks.ts';
 import { TranscriptReader } from './transcript.ts';
 
-/** What crosses the border of the command's result; names of machines do not. */
+/** The result that is sent to the other mesh. It contains no machine names. */
 export interface SiteOutcome {
   readonly exitCode: number;
   readonly stdout: Uint8Array;
   readonly stderr: Uint8Array;
-  /** Bytes that it wrote beyond these. */
+  /** Output bytes that were cut off. */
   readonly moreBytes: number;
 }
 
@@ -25,18 +24,16 @@ export interface SiteRequest {
   /** 16 hexadecimal digits. */
   readonly id: string;
   readonly command: readonly string[];
-  /** It is looked for instead of begun. */
+  /** Looks for the existing task instead of starting one. */
   readonly mayHaveBegun: boolean;
 }
 
 const OUTPUT_BYTES_MAX = FEDERATION_LIMITS.messageBodyBytesMax - 64;
 
-/** The words of a command as the arguments of a job. */
 export function encodeSiteCommand(command: readonly string[]): Uint8Array {
   return encodeFields({ w: command });
 }
 
-/** The counterpart of {@link encodeSiteCommand}. */
 export function decodeSiteCommand(body: Uint8Array): readonly string[] | undefined {
   const fields = readFields(body);
   const words = fields.list('w', LIMITS.wordsMax).filter((word) => typeof word === 'string' && !word.includes('\0'));
@@ -44,12 +41,10 @@ export function decodeSiteCommand(body: Uint8Array): readonly string[] | undefin
   return fields.sound && command.length > 0 && bytesEqual(encodeSiteCommand(command), body) ? command : undefined;
 }
 
-/** For the way back. */
 export function encodeSiteOutcome({ exitCode, stdout, stderr, moreBytes }: SiteOutcome): Uint8Array {
   return encodeFields({ x: exitCode, o: stdout, e: stderr, n: moreBytes });
 }
 
-/** The counterpart of {@link encodeSiteOutcome}. */
 export function decodeSiteOutcome(body: Uint8Array): SiteOutcome | undefined {
   const fields = readFields(body);
   const outcome = {
@@ -61,7 +56,7 @@ export function decodeSiteOutcome(body: Uint8Array): SiteOutcome | undefined {
   return fields.sound ? outcome : undefined;
 }
 
-/** Run it where it fits, and wait for its end. */
+/** Places and runs the command, and waits for it. */
 export async function runForSite(tasks: Tasks, { id, command, mayHaveBegun }: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'> {
   if (!mayHaveBegun) await tasks.runFor({ id, command, environment: {}, timeoutMs: LIMITS.siteTimeoutMs, memoryBytes: null, input: false, attempt: 1 });
   const written = { 1: [] as Uint8Array[], 2: [] as Uint8Array[] };
@@ -84,7 +79,7 @@ export async function runForSite(tasks: Tasks, { id, command, mayHaveBegun }: Si
       return { exitCode: task.exitCode ?? 255, stdout: Buffer.concat(written[1]), stderr: Buffer.concat(written[2]), moreBytes };
     }
   } catch (error) {
-    // It has begun, or may have: on a node that is gone now, or cannot be asked.
+    // It may have started on a node that is now gone or unreachable.
     if (isFault(error)) return 'unknown-outcome';
     throw error;
   }

@@ -1,11 +1,11 @@
-/** Registered skills: the asker says what is to be done, and the owner of each node with which program. Pure. */
+/** Registered skills: the submitter names the job, and each node's owner chooses the program. Pure. */
 import { Fault } from '#core/errors/fault.ts';
 import type { TaskOrder } from './task.ts';
 
-/** By name: the program, and its first words. */
+/** The program and leading arguments of each skill. */
 export type Skills = Readonly<Record<string, readonly string[]>>;
 
-/** What is run here for this order. A skill that is not registered is never taken for a program of that name. */
+/** The command to run for an order. An unregistered skill never falls back to a program of that name. */
 export function commandFor({ command, isSkill = false }: Pick<TaskOrder, 'command' | 'isSkill'>, skills: Skills): readonly string[] {
   if (!isSkill) return command;
   const [name = '', ...words] = command;

@@ -1,4 +1,4 @@
-/** What a command is given from here: files, then standard input. */
+/** Sends a task its input: files, then standard input. */
 import { closeSync, constants, createReadStream, openSync, readSync, statSync } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -9,12 +9,12 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
-/** A file of this machine that goes with a command. */
+/** A local file that is sent with a command. */
 export interface LocalFile extends GivenFile {
   readonly path: string;
 }
 
-/** `--file`: each must be there and have a name of its own, and all together are so large at most. */
+/** `--file`: checks that the files exist, have distinct names and fit the size limit. */
 export async function filesAt(paths: readonly string[]): Promise<readonly LocalFile[]> {
   const files = await Promise.all(paths.map(fileAt));
   const twice = files.find(({ name }, at) => files.findIndex((other) => other.name === name) !== at);
@@ -38,7 +38,7 @@ async function fileAt(path: string): Promise<LocalFile> {
 
 const FIRST_LINE_BYTES_MAX = 256;
 
-/** How a script is run: what its first line names, and its own name. The folder of a command may hold nothing that is run by itself. */
+/** The command that runs a script: the interpreter from its first line, then its name. The task's folder may forbid direct execution. */
 export function interpreterOf(path: string): readonly string[] {
   const file = openSync(path, 'r');
   try {
@@ -52,7 +52,7 @@ export function interpreterOf(path: string): readonly string[] {
   }
 }
 
-/** As the node that runs the command is told of them. */
+/** The file list for the task order. */
 export function given(files: readonly LocalFile[]): { readonly files?: readonly GivenFile[] } {
   return files.length === 0 ? {} : { files: files.map(({ name, bytes, isExecutable }) => ({ name, bytes, isExecutable })) };
 }

@@ -1,4 +1,4 @@
-/** What other members ask of this node about tasks. */
+/** Handles other members' requests about tasks. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -16,9 +16,9 @@ interface Parts {
   readonly peers: Peers;
   readonly runner: Runner;
   readonly results: ResultStore;
-  /** It waits here, and nobody wants it any more; false where it does not wait here. */
+  /** Cancels a queued task. Returns false if it is not queued here. */
   readonly withdraw: (id: string, reason: string) => boolean;
-  /** It was asked for here and runs elsewhere: it is ended there. Who cannot be told. */
+  /** Cancels a task that was submitted here and runs elsewhere. Returns the unreachable nodes. */
   readonly recall: (task: Task, reason: string) => Promise<readonly Party[]>;
   /** Called with each order from another node. */
   readonly onOrder?: ((order: TaskOrder, from: string) => void) | undefined;
@@ -26,7 +26,7 @@ interface Parts {
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
-  /** This node is taken out of service: nothing begins here any more, whoever asks. */
+  /** A draining node starts no tasks. */
   readonly isDraining: () => boolean;
 }
 
@@ -36,7 +36,7 @@ export class TaskServer {
   readonly #parts: Parts;
   readonly #handlers: Handlers;
   readonly #copying = new Set<string>();
-  /** Orders that are being carried out: whoever asks for such a task is answered when it has begun, or not. */
+  /** Tasks that are starting. Requests about them wait until the start succeeds or fails. */
   readonly #starting = new Map<string, Promise<unknown>>();
 
   constructor(parts: Parts) {
@@ -89,7 +89,6 @@ export class TaskServer {
     };
   }
 
-  /** Bytes of a request, bytes of its answer. */
   async answer<Method extends TaskMethod>(method: Method, body: Uint8Array, from: string): Promise<Uint8Array> {
     return encodeMessage(await this.#handlers[method](decodeMessage(MESSAGES[method].request, body) as RequestOf<Method>, from)); // the schema of this very method
   }
@@ -114,7 +113,7 @@ export class TaskServer {
     await results.keep(copy);
   }
 
-  /** Run it here; `task` where who asks is this very node, which looks after it. */
+  /** Runs the task here. `task` is given if this node submitted it and already tracks it. */
   async start(order: TaskOrder, by: Party, task?: Task): Promise<Task> {
     this.#refuseWhileDraining();
     const { runner, results, peers } = this.#parts;
@@ -133,7 +132,7 @@ export class TaskServer {
     return own;
   }
 
-  /** A number stands for one command: another one would take the place of its result. Only who gave this node up may begin the same again here. */
+  /** Refuses to reuse an ID, which would overwrite its result. Only the submitter may start a later attempt here. */
   async #makeRoom({ id, attempt }: TaskOrder, by: Party): Promise<void> {
     const { runner, results } = this.#parts;
     const former = await results.get(id);
@@ -143,7 +142,7 @@ export class TaskServer {
     results.forget(id);
   }
 
-  /** End it, if it runs here or was asked for here; as it is afterwards, null where it is not known here. */
+  /** Cancels a task that runs or was submitted here. Returns its new state, or null if it is unknown. */
   async cancel(id: string, who: string): Promise<Cancelled<TaskView | null>> {
     const { runner, results, withdraw, recall } = this.#parts;
     const task = await results.get(id);
@@ -154,7 +153,7 @@ export class TaskServer {
     return { task: task.view, unreached };
   }
 
-  /** Who asked has given this node up, as it was silent for too long: what came or comes of the task here counts nowhere. */
+  /** The submitter has abandoned this attempt because this node was silent for too long, so its result is discarded. */
   async #dismiss(id: string, attempt: number, ends: boolean, from: string): Promise<void> {
     const { runner, results, peers } = this.#parts;
     const task = await results.get(id);

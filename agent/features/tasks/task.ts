@@ -1,8 +1,8 @@
-/** One command that runs or has run somewhere in the mesh, as this node knows it: who, where, what became of it, and what it wrote. */
+/** This node's record of a task anywhere in the mesh: its submitter, node, state and output. */
 import type { Millis } from '#core/time/time.ts';
 import { type Stream, Transcript } from './transcript.ts';
 
-/** A file that lies in the command's folder when it begins. */
+/** A file that is placed in the working directory before the command starts. */
 export interface GivenFile {
   readonly name: string;
   readonly bytes: number;
@@ -11,20 +11,20 @@ export interface GivenFile {
 
 /** What is to be run. */
 export interface TaskOrder {
-  /** 16 hexadecimal digits that nobody can guess: who has them may read the result. */
+  /** 16 random hexadecimal digits. Anyone who knows them may read the result. */
   readonly id: string;
   readonly command: readonly string[];
-  /** The first word is no program, but the name of a skill that the node has registered. */
+  /** The first word names a registered skill instead of a program. */
   readonly isSkill?: boolean | undefined;
   /** The container image in which it runs. */
   readonly image?: string | undefined;
   readonly environment: Readonly<Record<string, string>>;
   readonly timeoutMs: Millis;
-  /** Null for the node's own measure. */
+  /** Null uses the node's default. */
   readonly memoryBytes: number | null;
-  /** Somebody will write to its standard input; else that is at its end from the beginning. */
+  /** Whether a client will write to standard input; otherwise it starts closed. */
   readonly input: boolean;
-  /** Their contents are the first bytes of standard input, one after the other; the command reads what comes behind them. */
+  /** Their contents are sent first on standard input; the command reads what follows. */
   readonly files?: readonly GivenFile[] | undefined;
   /** Files and folders in the working directory to send back. */
   readonly outputs?: readonly string[] | undefined;
@@ -36,18 +36,18 @@ export interface TaskOrder {
   readonly grantToken?: string | undefined;
   /** Shows the node that runs it which operator asked for it. It is not written to the queue file. */
   readonly proof?: string | undefined;
-  /** From 1 on; more where the node before was lost. */
+  /** Starts at 1, and increases each time a node is lost. */
   readonly attempt: number;
 }
 
 const ENDS = ['done', 'cancelled', 'timeout', 'overflow', 'unknown'] as const;
 
-/** `unknown`: the node that ran it fell silent; nobody may run it again for that reason. */
+/** `unknown`: the node that ran it went silent. That alone never allows a rerun. */
 export const TASK_STATES = ['waiting', 'running', ...ENDS] as const;
 export type TaskState = (typeof TASK_STATES)[number];
 export type TaskEnd = (typeof ENDS)[number];
 
-/** Nothing more will come of it. */
+/** Whether the task has reached a final state. */
 export function isOver({ state }: { readonly state: TaskState }): boolean {
   return state !== 'waiting' && state !== 'running';
 }
@@ -63,48 +63,48 @@ export function isInterrupted({ state, reason }: Pick<TaskView, 'state' | 'reaso
   return state === 'unknown' && reason?.startsWith(INTERRUPTED) === true;
 }
 
-/** A member, as people and programs name it. */
+/** A member's AID and name. */
 export interface Party {
   readonly aid: string;
   readonly name: string;
 }
 
-/** What came of ending a task. */
+/** The result of cancelling a task. */
 export interface Cancelled<View = TaskView> {
   readonly task: View;
-  /** Nodes that may still run it and could not be told: they stop when they are back, and their results are refused. */
+  /** Unreachable nodes that may still run it. They stop it when they return, and their results are refused. */
   readonly unreached: readonly Party[];
 }
 
-/** What is told of a task. */
+/** A task as the API returns it. */
 export interface TaskView {
   readonly id: string;
   readonly command: readonly string[];
   readonly state: TaskState;
-  /** Where it runs; while it waits, the node at which it does. */
+  /** The node that runs it or, while it waits, the node that queues it. */
   readonly node: Party;
-  /** The node at which it was asked for. */
+  /** The submitting node. */
   readonly by: Party;
-  /** As the command ended; 128 and the signal's number where a signal ended it. Null while it runs, and where that is not known. */
+  /** The exit code, or 128 plus the signal number. Null while it runs or if unknown. */
   readonly exitCode: number | null;
   /** Why it ended, where it did not end by itself. */
   readonly reason: string | null;
-  /** Clock of the node that runs it; while it waits, when it was asked for. */
+  /** By the clock of the node that runs it; the submission time while it waits. */
   readonly startedAt: Millis;
   readonly tookMs: Millis | null;
   readonly outputBytes: number;
-  /** From 1 on; the output is that of the last one. */
+  /** Starts at 1. The output is that of the latest attempt. */
   readonly attempt: number;
-  /** Place in the queue, from 1 on; null where it does not wait. */
+  /** The queue position, from 1; null if it is not queued. */
   readonly position: number | null;
 }
 
-/** A copy of what another node has, to be filled; its clock, and what it says of its own, are not believed beyond what can be. */
+/** An empty local copy of a remote task. Implausible values from that node, such as a future start time, are clamped. */
 export function copyOf(view: TaskView, now: Millis): Task {
   return new Task({ ...view, state: view.state === 'waiting' ? 'waiting' : 'running', startedAt: Math.min(view.startedAt, now) });
 }
 
-/** Whoever waits for more output, or for the end, is woken by it. */
+/** A task's state and transcript. Callers can wait for more output or for its end. */
 export class Task {
   /** Settles when it is over. */
   readonly over: Promise<void>;
@@ -134,7 +134,7 @@ export class Task {
     return isOver(this.#view);
   }
 
-  /** It begins, or has to begin again elsewhere: then what it wrote there counts no more. */
+  /** Records a start or a restart elsewhere. A new attempt discards the earlier output. */
   move(change: Partial<Pick<TaskView, 'state' | 'node' | 'startedAt' | 'attempt' | 'position'>>): void {
     if (this.isOver) return;
     if (change.attempt !== undefined && change.attempt !== this.#view.attempt) this.#transcript = new Transcript();
@@ -142,7 +142,7 @@ export class Task {
     this.#wake();
   }
 
-  /** Its place in the queue; nobody is woken by that. */
+  /** Sets the queue position without waking waiters. */
   place(position: number): void {
     this.#view = { ...this.#view, position };
   }
@@ -157,7 +157,7 @@ export class Task {
     this.#wake();
   }
 
-  /** It ended; a second end changes nothing. */
+  /** Ends the task. Later calls are ignored. */
   end(end: { readonly state: TaskEnd; readonly exitCode: number | null; readonly reason: string | null; readonly tookMs: Millis | null }): void {
     if (this.isOver) return;
     this.#view = { ...this.#view, ...end, position: null };
@@ -165,7 +165,7 @@ export class Task {
     this.#atEnd();
   }
 
-  /** Settles when there is output beyond `offset`, when it is over, or after so long. */
+  /** Resolves when there is output beyond `offset`, the task ends, or `waitMs` has passed. */
   beyond(offset: number, waitMs: Millis): Promise<void> {
     if (this.isOver || this.transcript.length > offset || waitMs <= 0) return Promise.resolve();
     return new Promise((resolve) => {
@@ -190,7 +190,7 @@ export class Task {
   }
 }
 
-/** One that nobody has begun yet. */
+/** A task that has not started. */
 export function newTask({ id, command, attempt }: TaskOrder, by: Party): Task {
   const ending = { exitCode: null, reason: null, tookMs: null };
   return new Task({ id, command, state: 'waiting', node: by, by, ...ending, startedAt: Date.now(), attempt, position: null });

@@ -1,6 +1,6 @@
 /**
- * Work that goes where it fits: what people at this node ask for is placed, followed and kept here; a result is found by its number wherever it is. What members ask
- * of this node is answered by the server. Loaded when somebody first has to do with tasks.
+ * Places, follows and stores the tasks submitted at this node, and finds any result in the mesh by its ID. The task server handles members' requests. Loaded on
+ * first use.
  */
 import { randomBytes } from 'node:crypto';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
@@ -47,38 +47,38 @@ export interface TasksOptions {
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
   readonly isOpen: boolean;
-  /** Tasks of one person that run at one time. */
+  /** Concurrent tasks per user. */
   readonly runningPerOwnerMax: number;
-  /** This node is taken out of service. */
+  /** Whether this node is draining. */
   readonly isDraining: () => boolean;
   readonly storage: TaskStorage;
   readonly log: Log;
 }
 
-/** What a person asks for. */
+/** The user's request. */
 export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> & PlacementConstraints & SchedulingOptions & { readonly dryRun: boolean };
 
-/** Where it went, (dry run) would go, or can go when there is room. */
+/** Where the task went, would go in a dry run, or can go once there is room. */
 export interface RunAnswer {
   readonly placement: PlacementView;
   readonly task: TaskView | null;
 }
 
-/** The same command on all that are meant. */
+/** Runs one command on all selected nodes. */
 export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
   readonly needs: string;
   readonly on: readonly string[];
-  /** Of all that are meant these identities only: one wave of several. Null for all of them. */
+  /** Restricts the selection to one wave's AIDs; null for all. */
   readonly among: readonly string[] | null;
 };
 
-/** Where it began, and where not. */
+/** The started tasks, and the nodes that refused. */
 export interface RunAllAnswer {
   readonly tasks: readonly TaskView[];
   readonly refused: readonly (Party & { readonly why: string; readonly isSilent: boolean })[];
 }
 
-/** The task and its output from the asked place on. */
+/** The task, and its output from the requested offset. */
 export interface TaskReading {
   readonly task: TaskView;
   /** Base64 of a transcript's bytes. */
@@ -149,12 +149,12 @@ export class Tasks {
     return { placement: placementView(choice), task: task.view };
   }
 
-  /** The best so many nodes for a command; nothing runs. */
+  /** Selects the best nodes for a command without running it. */
   async placeSet(wish: SetConstraints): Promise<PlacementView> {
     return placementView(await this.#launcher.placeSet(wish));
   }
 
-  /** At every node that has what is needed; who is not trusted with work gets it only where the request says so, or names the node. */
+  /** Runs on every node that meets `needs`. Nodes not trusted with work are included only if the request names them or sets a trust term. */
   async runAll({ needs, on, among, ...order }: RunAllRequest): Promise<RunAllAnswer> {
     const isTrustAsked = on.length > 0 || /(^|[\s,])trust>?=/.test(needs);
     const nodes = select(this.#peers.mesh.status(), { needs, on })
@@ -177,7 +177,7 @@ export class Tasks {
     return { tasks: begun.filter((one) => 'id' in one), refused: begun.filter((one) => 'why' in one) };
   }
 
-  /** The same for somebody who is no member: wherever the mesh trusts its nodes with work, and where their owner lets others run commands. */
+  /** Runs a task for a non-member, only on nodes that are trusted with work and accept remote commands. */
   async runFor(order: TaskOrder): Promise<void> {
     const { ranked } = await this.#launcher.place({ needs: '', prefers: '', on: null }, order.command, this.#options.isOpen);
     const refusals: string[] = [];
@@ -193,7 +193,7 @@ export class Tasks {
     throw new Fault('RN-TASK-002', refusals.join('; '));
   }
 
-  /** Output beyond `offset`, waited for so long. */
+  /** Long-polls for output beyond `offset`. */
   async read(number: string, offset: number, waitMs: number): Promise<TaskReading> {
     const task = await this.#find(number);
     await task.beyond(offset, waitMs);
@@ -209,7 +209,7 @@ export class Tasks {
     await attachInput(this.#peers, await this.#find(number), chunks, signal);
   }
 
-  /** Standard input of a task that was asked for here; false: bring the same again. */
+  /** Writes standard input to a task submitted here. If it returns false, the caller must retry. */
   async write(id: string, offset: number, data: Uint8Array | null): Promise<boolean> {
     const task = await this.#find(id);
     if (task.view.state === 'waiting') await task.beyond(Infinity, SECOND);
@@ -219,7 +219,7 @@ export class Tasks {
     return (await this.#peers.ask(node.aid, 'task.write', { id, offset, data })).taken;
   }
 
-  /** End it wherever it runs; answers when it has ended there. Where that cannot be told now, who asked for the task sees to it that it will be. */
+  /** Cancels a task anywhere and waits until it has stopped. If its node is unreachable, the submitting node delivers the cancellation later. */
   async cancel(number: string): Promise<Cancelled> {
     const { id, node, by } = (await this.#find(number)).view;
     const { aid, name } = this.#peers.self;
@@ -228,7 +228,7 @@ export class Tasks {
       if (task !== null) return { task, unreached };
     }
     const told = this.#cancelAt(node, id);
-    // Where that node dies just now, who asked must hear of it before it has the task begin again elsewhere.
+    // If that node dies now, the submitter must learn of the cancellation before it restarts the task elsewhere.
     await Promise.race([told, new Promise((resolve) => setTimeout(resolve, SECOND / 2))]);
     const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
     const task = asker?.task ?? there?.task ?? null;
@@ -242,12 +242,11 @@ export class Tasks {
     return isThere ? this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered) : null;
   }
 
-  /** What was asked for here, ran here, or was copied to here. */
   list(): readonly TaskView[] {
     return this.#results.list();
   }
 
-  /** End what an agent before this one has left behind. */
+  /** Kills the processes that the previous agent left behind. */
   async tidyUp(): Promise<void> {
     await this.#options.launcher();
   }
@@ -293,7 +292,7 @@ export class Tasks {
       .then(async (lost) => {
         if (this.#peers.isClosed) return;
         if (lost !== null) giveUp(task, lost);
-        // A copy that was cut off says nothing about the task: another node is asked next time.
+        // An interrupted copy is dropped, and another node is asked next time.
         if (isCopy && lost !== null) this.#results.forget(task.view.id);
         else await this.#results.keep(task);
       })
@@ -302,7 +301,7 @@ export class Tasks {
       });
   }
 
-  /** The first member that says that it has the task: nobody waits for those that are silent. Who is not trusted with work could tell anything: it is asked last. */
+  /** The first member that reports having the task; silent ones are not awaited. Nodes not trusted with work could lie, so they are asked last. */
   async #firstWith(id: string): Promise<{ readonly aid: string; readonly task: TaskView }> {
     const refusals: string[] = [];
     const online = this.#peers.online();
@@ -318,7 +317,7 @@ export class Tasks {
         const found = await Promise.any(questions);
         const { by } = found.task;
         if (found.aid === by.aid || !asked.some(({ aid }) => aid === by.aid)) return found;
-        // Who asked for it has the last word: it may run elsewhere by now.
+        // The submitting node is authoritative, because the task may have moved.
         const last = await this.#peers.read(by.aid, question).catch(notAnswered);
         return last === null || last.task === null ? found : { aid: by.aid, task: last.task };
       } catch (error) {
@@ -332,7 +331,7 @@ export class Tasks {
     throw new Fault('RN-TASK-006', [`no node has task ${id} (${String(online.length)} queried)`, ...refusals.slice(0, 3)].join('; '));
   }
 
-  /** By its number, or by the beginning of one that is known here; else every member is asked. */
+  /** Finds a task by its ID or by a locally known prefix; otherwise asks every member. */
   async #find(number: string): Promise<Task> {
     const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
     if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);

@@ -1,12 +1,12 @@
 /**
- * What a command wrote, both streams in the order in which it came. A growing string of bytes: whoever has the first part asks for the rest, so
- * that a copy on another node is made and continued by reading alone. Pieces: 1 byte stream, 4 bytes length (big-endian), data.
+ * A command's output, with both streams in arrival order. It is append-only, so another node can copy it by reading from an offset. Each record is 1 byte for
+ * the stream, a 4-byte big-endian length, and the data.
  */
 
 /** 1 is standard output, 2 standard error. */
 export type Stream = 1 | 2;
 
-/** Before the data of each piece. */
+/** The header of each record. */
 export const HEAD_BYTES = 5;
 const BYTES_FIRST = 1_024;
 
@@ -18,7 +18,6 @@ export function recordOf(stream: Stream, data: Uint8Array): readonly Uint8Array[
   return [head, data];
 }
 
-/** A transcript that is written or copied. */
 export class Transcript {
   #bytes = Buffer.alloc(BYTES_FIRST);
   #length = 0;
@@ -27,13 +26,13 @@ export class Transcript {
     return this.#length;
   }
 
-  /** What a stream has brought. */
+  /** Appends a record. */
   write(stream: Stream, data: Uint8Array): void {
     if (data.length === 0) return;
     for (const part of recordOf(stream, data)) this.copy(part);
   }
 
-  /** A part of another copy, as it is. */
+  /** Appends raw bytes from another copy. */
   copy(bytes: Uint8Array): void {
     const length = this.#length + bytes.length;
     if (length > this.#bytes.length) {
@@ -45,13 +44,13 @@ export class Transcript {
     this.#length = length;
   }
 
-  /** At most so many bytes from there on: a view, good until more is written. */
+  /** A view of up to `bytesMax` bytes, valid until the next write. */
   read(from: number, bytesMax: number): Uint8Array {
     return this.#bytes.subarray(from, Math.min(this.#length, from + bytesMax));
   }
 }
 
-/** Takes a transcript apart, in whatever pieces it arrives; what is no transcript ends in one long piece and harms nobody. */
+/** Parses a transcript that arrives in arbitrary chunks. Malformed input safely becomes one long record. */
 export class TranscriptReader {
   readonly #onData: (stream: Stream, data: Uint8Array) => void;
   #head = Buffer.alloc(0);

@@ -1,19 +1,19 @@
-/** In which order many nodes get the same command: a few first, then so many at one time, and nobody else once too many have failed. Pure. */
+/** Splits nodes into waves: canaries first, then batches, stopping once too many have failed. Pure. */
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 
-/** So many nodes, or so many of a hundred. */
+/** A number or a percentage of nodes. */
 export interface Share {
   readonly count: number;
   readonly isPercent: boolean;
 }
 
-/** How careful somebody is. */
+/** The rollout options. */
 export interface Care {
-  /** So many get it first, and the others only where it did well on each of them. */
+  /** The nodes that run first. The rest start only if all of them succeed. */
   readonly canary: Share | null;
-  /** The most that get it at one time. */
+  /** The most nodes that run at once. */
   readonly batch: Share | null;
-  /** Where it fails on more, nobody else gets it. */
+  /** The rollout stops if more nodes than this fail. */
   readonly failedMax: Share | null;
 }
 
@@ -27,7 +27,7 @@ export function parseShare(text: string): Parsed<Share> {
   return parsed({ count, isPercent: percent === '%' });
 }
 
-/** Who gets it together, the first wave first; everybody at once where nobody is careful. */
+/** The waves in order; a single wave if no option is set. */
 export function wavesOf<Node>(nodes: readonly Node[], { canary, batch }: Care): readonly (readonly Node[])[] {
   const first = canary === null ? 0 : atLeastOne(canary, nodes.length);
   const size = batch === null ? nodes.length : atLeastOne(batch, nodes.length);
@@ -36,7 +36,7 @@ export function wavesOf<Node>(nodes: readonly Node[], { canary, batch }: Care): 
   return waves;
 }
 
-/** Whether the next wave may begin, `failed` being those on which it did not do well so far. */
+/** Whether the next wave may start, given the failures so far. */
 export function mayGoOn(failed: number, waves: number, total: number, { canary, failedMax }: Care): boolean {
   if (canary !== null && waves === 1) return failed === 0;
   return failed <= (failedMax === null ? 0 : Math.floor(nodesOf(failedMax, total)));
@@ -46,7 +46,7 @@ function nodesOf({ count, isPercent }: Share, total: number): number {
   return isPercent ? (count * total) / 100 : count;
 }
 
-/** How many of so many nodes that is. */
+/** The share as a number of nodes. */
 export function atLeastOne(share: Share, total: number): number {
   return Math.max(1, Math.ceil(nodesOf(share, total)));
 }

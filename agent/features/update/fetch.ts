@@ -1,6 +1,6 @@
 /**
- * Fetches a release from neighbours into a file. What was interrupted goes on where it stopped, also from another neighbour and after a restart. What comes is the file that was signed, or
- * nothing: where one of them sends something else, each is asked alone.
+ * Downloads a release from peers. An interrupted download resumes, also from another peer or after a restart. The result must match the signed digest; if it
+ * does not, each peer is tried on its own.
  */
 import { createHash } from 'node:crypto';
 import { closeSync, createReadStream, statSync } from 'node:fs';
@@ -34,7 +34,7 @@ export interface FetchingFirst extends Pick<Fetching, 'stateDirectory' | 'note' 
   readonly read: (aid: string, digest: string, offset: number) => AsyncIterable<Uint8Array>;
 }
 
-/** What `take` makes of the first of these that comes and is what it was said to be; the fault of the last one where none is. */
+/** Passes the first candidate that downloads and verifies to `take`. Throws the last fault if none does. */
 export async function fetchFirst<Value>(
   candidates: readonly Candidate[],
   { read, ...fetching }: FetchingFirst,
@@ -55,7 +55,7 @@ export async function fetchFirst<Value>(
   throw fault;
 }
 
-/** Where the whole file is. */
+/** Returns the path of the complete file. */
 export async function fetchRelease(fetching: Fetching): Promise<string> {
   const { holders, note, offer, signal } = fetching;
   let fault: unknown;

@@ -1,6 +1,6 @@
 /**
- * The release that this node has for others: the file as it was signed, and what it is. It comes as one on its way (fetched, or given by a person), and is kept
- * when it has proved itself here; the description is written last, so that half a copy is none.
+ * Stores the signed release that this node offers to others. A release is first incoming (downloaded or supplied by the user), and is kept once it passes its
+ * trial. The description is written last, so a partial copy is never offered.
  */
 import { closeSync, constants, createReadStream, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
@@ -18,7 +18,7 @@ const FOLDER = 'release';
 const [FILE, DESCRIPTION] = ['signed', 'offer.json'];
 const INCOMING = 'incoming-';
 
-/** Where a release lies on its way; others that were begun go. */
+/** The path of an incoming release. Other partial downloads are deleted. */
 export function incomingPath(stateDirectory: string, { digest }: Pick<Offer, 'digest'>): string {
   const folder = join(stateDirectory, FOLDER);
   ensureDirectory(folder);
@@ -27,7 +27,7 @@ export function incomingPath(stateDirectory: string, { digest }: Pick<Offer, 'di
   return join(folder, wanted);
 }
 
-/** Copy a file that a person has given. */
+/** Copies a file that the user supplied. */
 export async function bringRelease(stateDirectory: string, file: string, offer: Offer): Promise<void> {
   const path = incomingPath(stateDirectory, offer);
   if (path === file) return;
@@ -35,7 +35,7 @@ export async function bringRelease(stateDirectory: string, file: string, offer: 
   await copyFile(file, path, constants.COPYFILE_EXCL);
 }
 
-/** From now on it is what others get. */
+/** Starts offering the incoming release. */
 export function keepRelease(stateDirectory: string, offer: Offer): void {
   const path = incomingPath(stateDirectory, offer);
   const folder = join(stateDirectory, FOLDER);
@@ -62,7 +62,7 @@ export function keptRelease(stateDirectory: string): Offer | undefined {
   }
 }
 
-/** The release that runs; when it was signed is known where it came by `robonet update`, else only its version counts. */
+/** The running release. Its signing time is known only if `robonet update` installed it; otherwise only the version counts. */
 export function releaseInUse(stateDirectory: string): Dated {
   const kept = keptRelease(stateDirectory);
   return { ...buildIdentity, signedAt: kept?.build === buildIdentity.build ? signedAt(kept.signature) : 0 };

@@ -5,17 +5,17 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 export const RELEASE_BYTES_MAX = 512 * 1024 * 1024;
 /** Largest file with signatures or keys. */
 export const SIGNATURE_BYTES_MAX = 16 * 1024;
-/** Pieces of a release that are fetched from a neighbour at one time. */
+/** Chunks of a release that are requested from a peer concurrently. */
 export const PIECES_AT_ONCE = 8;
-/** Failures one after the other, at all neighbours that have it, before `robonet update` gives up for now; what is here stays. */
+/** Consecutive failures across all peers before `robonet update` gives up; the partial download is kept. */
 export const FETCH_FAILURES_MAX = 20;
-/** How long a voter waits with its restart until all other voters are there; then it goes on, because one may be away for good. */
+/** How long a voter waits for the other voters before restarting; then it proceeds, because one may be gone for good. */
 export const TURN_MS_MAX = 2 * MINUTE;
-/** How long a new executable may take to say which release it is; after that it is refused. */
+/** How long a new executable may take to print its version; then it is refused. */
 export const SELF_TEST_MS_MAX = 30 * SECOND;
-/** How long a new release may take until it has found its mesh again; after that the previous one comes back. */
+/** How long a new release may take to rejoin its mesh; then it is rolled back. */
 export const TRIAL_MS_MAX = 2 * MINUTE;
-/** How long it has to run at least before it is trusted. */
+/** The shortest trial of a new release. */
 export const TRIAL_MS_MIN = 5 * SECOND;
-/** How long `robonet update` waits for the end of a trial before it ends it itself. */
+/** How long `robonet update` waits for a trial before ending it. */
 export const UPDATE_MS_MAX = 3 * MINUTE;

@@ -1,6 +1,6 @@
 /**
- * Releases that nodes pass on to each other: what is said of one, and which of several are worth fetching. Digest and time are believed for the signature; version, build and size are only
- * said, until the release itself is here. Pure.
+ * Release offers between nodes, and the choice of which to download. The signature covers the digest and the time; version, build and size are unverified until
+ * the release arrives. Pure.
  */
 import * as z from 'zod';
 import { fromHex } from '#core/bytes/bytes.ts';
@@ -13,9 +13,9 @@ export const offerSchema = z.strictObject({
   version: z.string().max(64),
   build: z.string().max(64),
   arch: z.string().max(16),
-  /** Of the file, packed or not, as it was signed. */
+  /** The size of the signed file, which may be compressed. */
   bytes: z.int().min(1).max(RELEASE_BYTES_MAX),
-  /** What the signature is over, in hexadecimal. */
+  /** The signed digest, in hexadecimal. */
   digest: z.string().regex(/^[0-9a-f]{128}$/),
   /** The whole `.minisig`. */
   signature: z.string().max(SIGNATURE_BYTES_MAX),
@@ -23,7 +23,7 @@ export const offerSchema = z.strictObject({
 
 export type Offer = z.infer<typeof offerSchema>;
 
-/** One that a node has. */
+/** An offer and the node that makes it. */
 export interface OfferBy {
   readonly node: { readonly aid: string; readonly name: string };
   readonly offer: Offer;
@@ -32,13 +32,15 @@ export interface OfferBy {
 /** A release and when it was signed (see {@link signedAt}). */
 export type Dated = Release & { readonly signedAt: number };
 
-/** One that is worth fetching, with all who have it. */
+/** A release worth downloading, and the nodes that hold it. */
 export interface Candidate {
   readonly offer: Offer;
   readonly holders: readonly OfferBy['node'][];
 }
 
-/** Those that are signed by one of these keys and not older than the release in use, the newest first: where one is not what it was said to be, the next may be. */
+/**
+ * The offers that are signed by one of these keys and not older than the running release, the newest first. If one turns out to be false, the next is tried.
+ */
 export function worthFetching(inUse: Dated, offers: readonly OfferBy[], keys: readonly ReleaseKey[]): readonly Candidate[] {
   const candidates: (Candidate & { readonly holders: OfferBy['node'][] })[] = [];
   for (const { node, offer } of offers) {
@@ -50,7 +52,7 @@ export function worthFetching(inUse: Dated, offers: readonly OfferBy[], keys: re
   return candidates.toSorted((a, b) => compareReleases(dated(b.offer), dated(a.offer)) || (a.offer.digest < b.offer.digest ? -1 : 1));
 }
 
-/** Somebody who is trusted has signed a file of this digest. */
+/** Whether a trusted key signed this digest. */
 function isSigned({ signature: text, digest }: Offer, keys: readonly ReleaseKey[]): boolean {
   const signature = readSignature(text);
   return typeof signature !== 'string' && signatureFault(keys, signature, fromHex(digest) ?? new Uint8Array(0)) === undefined;
@@ -60,13 +62,13 @@ function dated(offer: Offer): Dated {
   return { ...offer, signedAt: signedAt(offer.signature) };
 }
 
-/** When it was signed, in seconds since 1970, as minisign writes it by itself into the comment that it signs, too; 0 where somebody wrote another one. */
+/** The signing time in Unix seconds, from minisign's default trusted comment; 0 for a custom comment. */
 export function signedAt(signatureText: string): number {
   const signature = readSignature(signatureText);
   return typeof signature === 'string' ? 0 : Number(/\btimestamp:(\d{1,12})\b/.exec(signature.comment)?.[1] ?? 0);
 }
 
-/** Whoever has an old release that was signed once could bring back a hole that is mended: it takes a person on the machine who says so. */
+/** An old signed release could bring back a fixed vulnerability, so a downgrade needs explicit consent on the machine. */
 export function refuseOlder(release: Dated, inUse: Dated): void {
   if (release.build === inUse.build || compareReleases(release, inUse) >= 0) return;
   const how = release.version === inUse.version ? (release.signedAt === 0 ? 'its signature has no date' : 'it was signed earlier') : 'its version is lower';

@@ -1,4 +1,4 @@
-/** `agent place` (hidden): before the agent starts, and with full rights, put a release in place that the mesh has ordered and the agent has fetched. */
+/** `robonet agent place` (hidden): installs a release that the mesh ordered and the agent downloaded. Runs with full privileges before the agent starts. */
 import { rm } from 'node:fs/promises';
 import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { selfCommand } from '#agent/service/self-command.ts';
@@ -13,7 +13,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { replaceFile } from '#core/node/disk.ts';
 
-/** What does not hold is left alone, and the agent in use starts. */
+/** If verification fails, nothing changes and the current agent starts. */
 export async function placePushed(): Promise<undefined> {
   const pushed = takePushed(STATE_DIRECTORY);
   const [executable = '', ...words] = selfCommand();

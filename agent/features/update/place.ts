@@ -1,6 +1,6 @@
 /**
- * Two executables: the one in use, and the one before it. A release takes its place by one rename, after the way back was made sure of; power may fail
- * between any two steps here.
+ * Manages the current and the previous executable. A release is installed with one rename, after the rollback copy exists. Power may fail between any two
+ * steps.
  */
 import { chmodSync, existsSync, linkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -10,12 +10,12 @@ import { previousPath, TRIAL_NAME } from '#provisioner/plan/gate.ts';
 import type { Release } from './release.ts';
 import { type Expected, trialText } from './trial-file.ts';
 
-/** Where a release lies while it is looked at; what an interrupted update left there is overwritten. */
+/** Where a release is verified. Leftovers from an interrupted update are overwritten. */
 export function freshPath(executable: string): string {
   return join(dirname(executable), '.robonet.new');
 }
 
-/** Make the previous executable the next one, too: there is nothing to unpack. */
+/** Stages the previous executable as the next one. */
 export function takePrevious(executable: string): boolean {
   const previous = previousPath(executable);
   if (!existsSync(previous)) return false;
@@ -31,7 +31,7 @@ export interface Placing {
   readonly expected: Expected;
 }
 
-/** Put the release at {@link freshPath} in place of the executable; from its next start on it is on trial. */
+/** Replaces the executable with the release at {@link freshPath}. Its trial begins at the next start. */
 export function placeRelease({ executable, stateDirectory, from, to, expected }: Placing): void {
   const [previous, fresh] = [previousPath(executable), freshPath(executable)];
   // It was private while it was unverified. The agent is also the command that every user runs.
@@ -44,7 +44,7 @@ export function placeRelease({ executable, stateDirectory, from, to, expected }:
   moveAside(fresh, executable);
 }
 
-/** A second name, so that the executable is never missing. */
+/** Uses a hard link, so that the executable is never missing. */
 function link(path: string, name: string): void {
   removeFile(name);
   attempt('write', name, () => {

@@ -1,6 +1,6 @@
 /**
- * Word about a release on its way, from one start to the next. Where the mesh has ordered it, the agent fetches it, leaves word and ends; what stands before its next
- * start, with full rights, checks the signature and puts it in place (`robonet agent place`). Once it has proved itself it is kept for others.
+ * Passes a pending release from one agent start to the next. The agent downloads the ordered release, writes a marker and exits. Before the next start,
+ * `robonet agent place` verifies and installs it with full privileges. After its trial, the release is offered to peers.
  */
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -13,25 +13,25 @@ import { SIGNATURE_BYTES_MAX } from './limits.ts';
 import { type Offer, offerSchema } from './offer.ts';
 import type { Expected } from './trial-file.ts';
 
-/** In the state folder: what is being put in place, or was. */
+/** A file in the state folder that describes the release being installed. */
 const PLACED_NAME = 'pushed';
 
 const pushedSchema = z.strictObject({ offer: offerSchema, expected: z.enum(['nothing', 'membership', 'peers']) });
 
 export type Pushed = z.infer<typeof pushedSchema>;
 
-/** Have it put in place before the next start. */
+/** Requests installation before the next start. */
 export function leavePushed(stateDirectory: string, pushed: Pushed): void {
   replaceFile(join(stateDirectory, PUSH_NAME), utf8(JSON.stringify(pushed)));
 }
 
-/** What is to be put in place: once only, whatever becomes of it. */
+/** Takes the pending release. It is returned only once, whatever the outcome. */
 export function takePushed(stateDirectory: string): Pushed | undefined {
   moveAside(join(stateDirectory, PUSH_NAME), join(stateDirectory, PLACED_NAME));
   return readPlaced(stateDirectory);
 }
 
-/** The same word about a release that a person puts in place. */
+/** Writes the same marker for a release that the user installs. */
 export function notePlaced(stateDirectory: string, offer: Offer, expected: Expected): void {
   replaceFile(join(stateDirectory, PLACED_NAME), utf8(JSON.stringify({ offer, expected })));
 }
@@ -44,7 +44,7 @@ export function keepPlaced(stateDirectory: string): void {
   else if (keptRelease(stateDirectory)?.build !== buildIdentity.build) dropRelease(stateDirectory);
 }
 
-/** It did not prove itself: nobody wants it. */
+/** Deletes a release that failed its trial. */
 export function forgetPlaced(stateDirectory: string): void {
   const offer = readPlaced(stateDirectory)?.offer;
   if (offer !== undefined) removeFile(incomingPath(stateDirectory, offer));

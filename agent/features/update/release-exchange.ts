@@ -23,7 +23,7 @@ const MESSAGES = {
   },
 } as const;
 
-/** What nodes ask each other about releases. */
+/** The release methods between nodes. */
 export type ReleaseMethod = keyof typeof MESSAGES;
 
 export class ReleaseExchange {
@@ -48,7 +48,7 @@ export class ReleaseExchange {
     return encodeMessage({ data: readKept(this.#stateDirectory, offset, bytesMax) });
   }
 
-  /** What this node and the members that can be reached have for this processor. */
+  /** The offers for this architecture from this node and all reachable members. */
   async offers(arch: string): Promise<readonly OfferBy[]> {
     const kept = keptRelease(this.#stateDirectory);
     const { aid: ownAid, name: ownName } = this.#node.status().self;
@@ -59,7 +59,7 @@ export class ReleaseExchange {
         const { offer } = decodeMessage(MESSAGES['release.offer?'].response, answer);
         return offer === null ? [] : [{ node: { aid, name }, offer }];
       } catch (error) {
-        if (isFault(error)) return []; // away, of an older version, or a stranger to this node yet
+        if (isFault(error)) return []; // offline, too old, or does not trust this node yet
         throw error;
       }
     });
@@ -76,7 +76,7 @@ export class ReleaseExchange {
     }
   }
 
-  /** Bytes of a release that a member has, from `offset` on: as many as come in one go; none at its end. */
+  /** Reads one batch of a member's release from `offset` on; empty at the end. */
   async read(aid: string, digest: string, offset: number): Promise<Uint8Array> {
     if (aid === this.#node.status().self.aid && keptRelease(this.#stateDirectory)?.digest === digest)
       return readKept(this.#stateDirectory, offset, PIECES_AT_ONCE * TASK_LIMITS.pieceBytes);
@@ -84,7 +84,7 @@ export class ReleaseExchange {
     try {
       return await this.#pieces(aid, digest, offset, size);
     } catch (error) {
-      // A link that was made while the peer was a newcomer takes small answers only.
+      // A link opened while the peer was a newcomer accepts only small responses.
       if (!isFault(error, 'RN-MESH-022') || size === TASK_LIMITS.pieceBytesNewcomer) throw error;
       return this.#pieces(aid, digest, offset, TASK_LIMITS.pieceBytesNewcomer);
     }

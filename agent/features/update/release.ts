@@ -1,7 +1,4 @@
-/**
- * A release on its way from a file to a place beside the executable in use: signature first, then unpacked, then asked what it is. What does not
- * hold leaves nothing behind.
- */
+/** Prepares a release next to the current executable: verifies its signature, unpacks it and checks its version. A failure leaves nothing behind. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
@@ -22,7 +19,7 @@ import { RELEASE_BYTES_MAX, SELF_TEST_MS_MAX, SIGNATURE_BYTES_MAX } from './limi
 
 const run = promisify(execFile);
 
-/** What is to be installed, and who vouches for it. */
+/** The release file, its signature and the trusted keys. */
 export interface ReleaseSource {
   readonly file: string;
   readonly signatureFile: string;
@@ -43,11 +40,11 @@ const versionSchema = z.looseObject({
   meshVersion: z.int().default(1),
 });
 
-/** Who vouches for a release. */
+/** The details of a verified signature. */
 export interface Vouched {
-  /** What the signer says of it. */
+  /** The signer's comment. */
   readonly comment: string;
-  /** The keys that were believed, as they were read. */
+  /** The trusted keys, exactly as they were read. */
   readonly keys: string;
 }
 
@@ -55,7 +52,7 @@ export interface Vouched {
 export async function unpackRelease(
   source: ReleaseSource,
   target: string,
-): Promise<Vouched & { readonly release: Release; /** What was signed, in hexadecimal. */ readonly digest: string }> {
+): Promise<Vouched & { readonly release: Release; /** The signed digest, in hexadecimal. */ readonly digest: string }> {
   const { digest, ...vouched } = await checkSignature(source);
   try {
     const written = await copy(source.file, target);
@@ -71,7 +68,7 @@ export async function unpackRelease(
   }
 }
 
-/** The digest of a file whose signature holds. */
+/** Verifies the signature and returns the file's digest. */
 async function checkSignature({ file, signatureFile, keyFile }: ReleaseSource): Promise<Vouched & { readonly digest: Uint8Array }> {
   const keyText = textFrom(keyFile, 'RN-AGENT-026');
   const keys = readPublicKeys(keyText);
@@ -98,7 +95,7 @@ function textFrom(path: string, code: 'RN-AGENT-023' | 'RN-AGENT-026'): string {
   throw new Fault(code, `${path} cannot be used: ${file.why}`);
 }
 
-/** Unpack what is packed, and make it durable; the digest is that of the bytes that were read. */
+/** Copies the file durably, decompressing it if necessary. Returns the digest of the bytes read. */
 async function copy(file: string, target: string): Promise<Uint8Array> {
   await rm(target, { force: true });
   const hash = createHash(SIGNED_HASH);
@@ -149,7 +146,7 @@ async function firstBytes(path: string, count: number): Promise<Buffer> {
   }
 }
 
-/** The new executable says who it is, or it is none of ours, or does not run here. */
+/** Asks the new executable for its version. Throws if it is not roboNet or cannot run here. */
 export async function askRelease(executable: string, file: string): Promise<Release> {
   const { version, build } = await askVersion(executable, file);
   return { version, build };

@@ -1,4 +1,4 @@
-/** This node's turn when the mesh installs another agent on its machines, one after the other: fetch it, restart with it, and tell only when it has proved itself. */
+/** This node's step in a rollout: downloads the release, restarts with it, and reports only after the trial. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -23,12 +23,12 @@ export interface RolloutOptions {
   readonly node: MeshNode;
   readonly stateDirectory: string;
   readonly releases: ReleaseExchange;
-  /** End this agent in order; whoever supervises it starts it again. */
+  /** Stops this agent cleanly; its supervisor restarts it. */
   readonly end: () => void;
   readonly log: Log;
 }
 
-/** Returns where there is nothing to do; else the agent ends before that. */
+/** Returns only if there is nothing to do; otherwise the agent exits first. */
 export async function beginRolloutStep({ node, stateDirectory, releases, end, log }: RolloutOptions, args: Uint8Array): Promise<void> {
   const wanted = readPushArgs(args);
   if (wanted === undefined) throw new Fault('RN-AGENT-028', 'the request names no release');
@@ -55,9 +55,9 @@ export async function beginRolloutStep({ node, stateDirectory, releases, end, lo
   await new Promise(() => undefined);
 }
 
-/** After the restart: what came of it, as soon as that is known. */
+/** After the restart, waits for the trial's result. */
 export async function finishRolloutStep({ node, stateDirectory }: Pick<RolloutOptions, 'node' | 'stateDirectory'>, args: Uint8Array): Promise<void> {
-  // Both are gone when the trial is over and its end is told (trial.ts).
+  // Both files are removed once the trial has ended and been reported (trial.ts).
   while ([TRIAL_NAME, RETURNED_NAME].some((name) => existsSync(join(stateDirectory, name)))) await wait(SECOND / 2);
   if (readPushArgs(args)?.build === buildIdentity.build) return;
   const told = node.recentEvents(50).find(({ code }) => code === 'UPDATE_RETURNED');

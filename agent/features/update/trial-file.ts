@@ -1,7 +1,7 @@
-/** The note that a release is on trial: a few lines, because a shell has to read and extend it (provisioner/plan/gate.ts). Pure. */
+/** The file that marks a release as on trial. It is line-based, because a shell script reads and extends it (provisioner/plan/gate.ts). Pure. */
 import type { Release } from './release.ts';
 
-/** What the agent was before the update, and has to become again. */
+/** The state that the agent had before the update and must reach again. */
 export type Expected = 'nothing' | 'membership' | 'peers';
 
 export interface Trial {
@@ -10,10 +10,10 @@ export interface Trial {
   readonly expected: Expected;
 }
 
-/** A trial that was read, with what has become of it so far. */
+/** A parsed trial file. */
 export interface TrialNote extends Trial {
   readonly starts: number;
-  /** Why the new agent gave itself up. */
+  /** Why the new agent declared the trial failed. */
   readonly bad: string | null;
 }
 
@@ -21,7 +21,7 @@ export function trialText({ from, to, expected }: Trial): string {
   return `from ${from.version} ${from.build}\nto ${to.version} ${to.build}\nexpects ${expected}\n`;
 }
 
-/** What stands in the note; undefined where it is none of ours. */
+/** Undefined if the text is not a trial file. */
 export function readTrial(text: string): TrialNote | undefined {
   const release = (word: string): Release | undefined => {
     const [, version, build] = new RegExp(`^${word} (\\S+) (\\S+)$`, 'm').exec(text) ?? [];
@@ -40,7 +40,7 @@ export interface Progress {
   readonly peersUp: number;
 }
 
-/** Whether it has proved itself; a text where its time is over. */
+/** Whether the trial has passed, is still open, or has timed out. */
 export function judgeTrial(
   expected: Expected,
   { runsMs, isMember, peersUp }: Progress,

@@ -1,4 +1,4 @@
-/** A new release judges itself: is this node again what it was before? And the previous one tells what became of a release that was taken back. */
+/** A new release checks that the node has regained its earlier state. After a rollback, the previous release reports what happened. */
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -15,13 +15,13 @@ export interface TrialParts {
   readonly node: Pick<MeshNode, 'status' | 'record'>;
   readonly stateDirectory: string;
   readonly clockRate: number;
-  /** The agent has to end; the next start is the previous release's. */
+  /** The agent must exit; the previous release starts next. */
   readonly onFatal: (fault: unknown) => void;
 }
 
 const LOOK_MS = SECOND / 2;
 
-/** Tell of a release that was taken back, and watch over one on trial; returns what ends the watching. */
+/** Reports a rollback and monitors a trial. Returns a function that stops monitoring. */
 export function settleUpdate(parts: TrialParts): () => void {
   const { node, stateDirectory, clockRate, onFatal } = parts;
   const [trialPath, returnedPath] = [TRIAL_NAME, RETURNED_NAME].map((name) => join(stateDirectory, name)) as [string, string];
@@ -42,7 +42,7 @@ export function settleUpdate(parts: TrialParts): () => void {
   removeFile(returnedPath);
 
   const trial = noteAt(trialPath);
-  // Of another build where power failed before the new executable was in place.
+  // The build differs if power failed before the new executable was installed.
   if (trial?.to.build !== buildIdentity.build) {
     removeFile(trialPath);
     return () => undefined;
@@ -76,7 +76,7 @@ export function settleUpdate(parts: TrialParts): () => void {
   };
 }
 
-/** What is for others only must not keep this node from its work, whatever the disk says. */
+/** A disk error while keeping a release for peers must not stop this node. */
 function orGoOn(action: () => void): void {
   try {
     action();

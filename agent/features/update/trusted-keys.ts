@@ -1,4 +1,4 @@
-/** Whose releases are believed on this machine. */
+/** The release keys that this machine trusts. */
 import { join } from 'node:path';
 import { CONFIG_DIRECTORY } from '#agent/platform/paths.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -9,7 +9,7 @@ import { SIGNATURE_BYTES_MAX } from './limits.ts';
 /** The service itself cannot write it. */
 export const RELEASE_KEY_PATH = join(CONFIG_DIRECTORY, 'release.pub');
 
-/** The keys in a file; a fault where it cannot be used. */
+/** Throws if the file is unusable. */
 export function trustedKeys(file = RELEASE_KEY_PATH): readonly ReleaseKey[] {
   const keys = readTextFile(file, SIGNATURE_BYTES_MAX);
   if (keys.kind === 'problem') throw new Fault('RN-AGENT-026', `${file} cannot be used: ${keys.why}`);

@@ -1,4 +1,4 @@
-/** `robonet update`: another release of the agent on this machine, and the way back. */
+/** `robonet update`: installs or rolls back a release on this machine. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
@@ -25,16 +25,15 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { replaceableExecutable, upgradeAgent } from './upgrade-command.ts';
 
-/** What is to be installed: unpacked and checked, beside the executable in use. */
+/** An unpacked and verified release, next to the current executable. */
 interface Found {
   readonly release: Release;
   readonly comment: string | null;
   readonly neighbours: readonly string[];
-  /** The file, for others to have once it has proved itself here; null for the previous release. */
+  /** The file to offer to peers after the trial; null for a rollback. */
   readonly source: { readonly file: string; readonly offer: Offer } | null;
 }
 
-/** `robonet update`, `robonet update --file FILE`, `robonet update --rollback`. */
 export async function updateAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   if (invocation.flag('self')) return upgradeAgent(invocation, context);
   const file = invocation.text('file');
@@ -107,13 +106,13 @@ async function checked({ file, signatureFile }: Pick<ReleaseSource, 'file' | 'si
   const offer = { ...release, arch: process.arch, bytes: statSync(file).size, digest, signature };
   if (key !== undefined && !existsSync(RELEASE_KEY_PATH) && !invocation.flag('dryRun')) {
     ensureDirectory(CONFIG_DIRECTORY, 0o755);
-    // What was believed, not what stands there now.
+    // Stores the keys that were used for verification; the file may have changed since.
     replaceFile(RELEASE_KEY_PATH, utf8(keys), 0o644);
   }
   return { release, comment: printable(comment), neighbours: [], source: { file, offer } };
 }
 
-/** A full disk keeps others from getting it here, and not this node from being updated. */
+/** A full disk only stops this node from offering the release; the update continues. */
 async function bring({ source }: Found, { output }: VerbContext): Promise<void> {
   if (source === null || keptRelease(STATE_DIRECTORY)?.digest === source.offer.digest) return;
   const { file, offer } = source;
@@ -125,7 +124,7 @@ async function bring({ source }: Found, { output }: VerbContext): Promise<void> 
   }
 }
 
-/** The newest that a neighbour has; undefined where there is nothing to do, or nothing more to say. */
+/** The newest release from a peer; undefined if there is nothing left to do. */
 async function fromNeighbours(fresh: string, invocation: Invocation, context: VerbContext): Promise<Found | undefined> {
   const { output, signal } = context;
   const keys = trustedKeys(invocation.text('key'));
@@ -151,7 +150,7 @@ async function fromNeighbours(fresh: string, invocation: Invocation, context: Ve
     try {
       return { ...(await checked({ file, signatureFile }, fresh, invocation)), neighbours: namesOf(holders) };
     } catch (error) {
-      // It was signed, and is not what its holders said of it: nothing of it is used again.
+      // It was signed but does not match its offer, so it is deleted.
       removeFile(file);
       throw error;
     } finally {

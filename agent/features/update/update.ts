@@ -1,4 +1,4 @@
-/** From one release to the next, from outside of the agent: who waits here is neither the old agent nor the new one. */
+/** Installs a release from outside the agent, so that the waiting process survives the restart. */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,7 +32,7 @@ export interface Installing {
   readonly note: (text: string) => void;
 }
 
-/** Let the fresh release take its place; returns when it has proved itself, and throws when the previous one is back. */
+/** Installs the staged release. Returns once it passes its trial, and throws after a rollback. */
 export async function installRelease({ executable, from = buildIdentity, to, client, signal, note }: Installing): Promise<void> {
   const trial = join(STATE_DIRECTORY, TRIAL_NAME);
   if (existsSync(trial))
@@ -44,7 +44,7 @@ export async function installRelease({ executable, from = buildIdentity, to, cli
     });
   if (before !== undefined) await ownTurn(client, before, signal, note);
   placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from, to, expected: expectedOf(before) });
-  // The new one knows what its service has to look like. Whether it comes up is judged by what the trial says, not by how this ends.
+  // The new executable writes its own service unit. The trial decides success, not this command's exit code.
   const failure = await run(executable, ['agent', 'install', '--json'], { cwd: '/' }).then(
     () => undefined,
     (error: unknown) => error,
@@ -72,7 +72,7 @@ export async function refuseIncompatible(executable: string, client: AgentClient
     });
 }
 
-/** One voter after the other: where several are updated at one time, each waits until the others are back. */
+/** If several voters are updated at once, each waits until the others are back. */
 async function ownTurn(client: AgentClient, before: StatusAnswer, signal: AbortSignal, note: (text: string) => void): Promise<void> {
   const awayFrom = ({ nodes }: StatusAnswer): readonly string[] =>
     nodes.some(({ self, voter }) => self && voter)
@@ -97,7 +97,7 @@ export async function statusOf(client: AgentClient, signal: AbortSignal): Promis
   }
 }
 
-/** What the agent is, and the next one has to become again. */
+/** The state that the next agent must reach. */
 export function expectedOf(status: Pick<StatusView, 'state' | 'nodes'> | undefined): Expected {
   if (status?.state !== 'member') return 'nothing';
   return status.nodes.some(({ self, liveness }) => !self && liveness === 'up') ? 'peers' : 'membership';

@@ -1,4 +1,4 @@
-/** `voters repair`, `voters follow`: the way out of a lost quorum. Both show their plan, and have a person confirm it. */
+/** `voters repair` and `voters follow`: recovery from a lost quorum. Both show a plan that the user must confirm. */
 import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -9,10 +9,9 @@ import { printable, renderPairs } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 
-/** Members are asked, and a whole log may be fetched. */
+/** Allows time to query the members and fetch a whole log. */
 const ANSWER_MS = 5 * MINUTE;
 
-/** `robonet voters repair`. */
 export async function repairQuorum(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const reason = invocation.text('reason') ?? '';
@@ -55,7 +54,6 @@ function repairLines({ why, heir, lost, survivors, silent, entries, undecided, s
   ]);
 }
 
-/** `robonet voters follow NODE`. */
 export async function followLog(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const node = findNode(await clientFor(invocation).call('status', {}, { signal }), invocation.argument(0) ?? '').aid;
@@ -83,7 +81,7 @@ function followLines({ repair, voters, entries, differences, hasQuorum }: Follow
   ]);
 }
 
-/** Without those that say nothing. */
+/** Omits empty values. */
 function pairs(lines: readonly (readonly [string, string])[]): readonly string[] {
   return renderPairs(
     lines.flatMap(([key, text]) => (text === '' ? [] : [[key, printable(text)] as const])),

@@ -1,4 +1,4 @@
-/** `voters`, `voters add`, `voters remove`: who decides in this mesh, and how many of them may be lost. */
+/** `voters`, `voters add` and `voters remove`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
@@ -11,7 +11,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** What would make the mesh safer, where something simple would. */
+/** A simple way to make the mesh more fault-tolerant, if there is one. */
 function advice({ mesh, nodes }: StatusAnswer): string | null {
   if (mesh === null || mesh.voters > 2 || nodes.length === 1) return null;
   if (nodes.length === 2)
@@ -20,7 +20,6 @@ function advice({ mesh, nodes }: StatusAnswer): string | null {
   return 'Verified members (`robonet node verify NODE`) become voters within a minute. Others must earn trust first.';
 }
 
-/** `robonet voters`. */
 export async function showVoters(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const status = await clientFor(invocation).call('status', {}, { signal });
   const { mesh } = status;
@@ -37,7 +36,6 @@ export async function showVoters(invocation: Invocation, { output, signal }: Ver
   return undefined;
 }
 
-/** `robonet voters add NODE`. */
 export async function addVoter(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal: context.signal });
@@ -67,7 +65,6 @@ export async function addVoter(invocation: Invocation, context: VerbContext): Pr
   return undefined;
 }
 
-/** `robonet voters remove NODE`. */
 export async function removeVoter(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');

@@ -1,4 +1,4 @@
-/** What the agents of different nodes say to each other: RMP maps, every field of which is checked by the one who reads. For what is said rarely; the mesh's own messages are tighter. */
+/** Encodes messages between agents as RMP maps, which the receiver validates field by field. It suits infrequent messages; the mesh's own are more compact. */
 import type * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -6,12 +6,11 @@ import { encodeRmp } from '#core/msgpack/encode.ts';
 import type { RmpInput, RmpValue } from '#core/msgpack/value.ts';
 import { check } from '#core/node/validation.ts';
 
-/** Bytes for the wire. */
 export function encodeMessage(message: object): Uint8Array {
-  return encodeRmp(message as RmpInput); // what has a schema to be read with is made of what RMP can say
+  return encodeRmp(message as RmpInput); // anything with a schema consists of RMP types
 }
 
-/** What came, if it is what the schema says. */
+/** Decodes a message and validates it against the schema. */
 export function decodeMessage<Schema extends z.ZodType>(schema: Schema, bytes: Uint8Array): z.infer<Schema> {
   const decoded = decodeRmp(bytes);
   const read = check(schema, decoded.kind === 'ok' ? plain(decoded.value) : undefined, 'message');

@@ -1,4 +1,4 @@
-/** Which nodes a person means: by name, or by what they have. */
+/** Selects nodes by name or by capability. */
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { type Choice, choose, missesOf } from '#mesh/routing/choose.ts';
@@ -6,7 +6,7 @@ import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms, RESOURCES, type Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
-/** All members; a node without a mesh has itself. */
+/** All members, or just this node if it has no mesh. */
 export function membersOf({ nodes, self }: Pick<StatusView, 'nodes' | 'self'>): readonly NodeView[] {
   return nodes.length === 0 ? [self] : nodes;
 }
@@ -23,7 +23,7 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
   throw new Fault('RN-AGENT-019', `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
 }
 
-/** Members by name, or all of them, that have what is needed; whether they can be reached is another question. */
+/** The named members, or all, that meet `needs`. They may be offline. */
 export function select(
   status: Pick<StatusView, 'nodes' | 'self'>,
   { needs, on }: { readonly needs: string; readonly on: readonly string[] },
@@ -81,7 +81,7 @@ export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Ter
 
 const TOLD_MAX = 8;
 
-/** Why there is no node for it. */
+/** A fault that explains why no node fits. */
 export function nobodyFits({ misses }: Choice, count: number): Fault {
   const told = misses.slice(0, TOLD_MAX).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
   const more = count > told.length ? `; ${String(count - told.length)} more nodes also do not match` : '';

@@ -1,4 +1,4 @@
-/** Messages of a system log, whatever keeps it, and what is told of them: the same ones together, the worst first. Pure. */
+/** Groups system log messages from any source: duplicates are merged and the most severe come first. Pure. */
 import { stripVTControlCharacters } from 'node:util';
 import { printable } from '#core/terminal/table.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
@@ -6,7 +6,6 @@ import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import { wordingOf } from '#agent/features/queries/declarations/wording.ts';
 
-/** One message. */
 export interface LogMessage {
   /** As in syslog: 0 emergency … 7 debug; null where the log does not say. */
   readonly priority: number | null;
@@ -18,10 +17,10 @@ export interface LogMessage {
 
 const WARNING = 4;
 const SEVERITIES = ['critical', 'critical', 'critical', 'error', 'warning'] as const;
-/** Behind what the log has a name for. */
+/** Sorts after every named severity. */
 const NO_SEVERITY = SEVERITIES.length;
 
-/** Words of trouble, for logs that do not say how serious a message is. */
+/** Keywords that mark a problem in logs without severities. */
 const TROUBLE =
   /\b(?:errors?|fail(?:s|ed|ure|ures|ing)?|fatal|critical|crit|panic|emerg(?:ency)?|alert|warn(?:ing|ings)?|denied|refused|segfault|oops|corrupt(?:ed|ion)?|timed out|timeout|unable|cannot|could not|out of memory|killed process|under-?voltage)\b/i;
 
@@ -56,7 +55,7 @@ export function rowsOf(messages: Iterable<LogMessage>, now: Millis): readonly Ro
     }));
 }
 
-/** One line without anything that a terminal would obey. Cut first: what writes megabytes into a log is not to keep this node busy. */
+/** One line without terminal control sequences. Truncates first, so that huge messages cannot keep this node busy. */
 function clean(text: string): string {
   const line = stripVTControlCharacters(text.slice(0, 2 * LIMITS.valueCharactersMax)).replace(/\s+/g, ' ');
   return printable(line.trim()).slice(0, LIMITS.valueCharactersMax);

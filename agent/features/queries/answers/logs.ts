@@ -1,4 +1,4 @@
-/** The question `logs`: from the first place that keeps the messages of this machine. Reads only, the newest part of each. */
+/** Answers the `logs` query from the first available log source, reading only its newest part. */
 import { closeSync, constants, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { type LogMessage, rowsOf } from './log-message.ts';
 import { outputOf } from './program.ts';
 
 const JOURNALS = ['/var/log/journal', '/run/log/journal'];
-/** One of each pair: all messages, and those about who has logged in, which have a file of their own. */
+/** The first existing file of each pair is read: general messages, and authentication messages. */
 const FILES = [
   ['/var/log/syslog', '/var/log/messages'],
   ['/var/log/auth.log', '/var/log/secure'],
@@ -25,7 +25,7 @@ export const logs: Answerer = async () => {
   return rowsOf(found, now);
 };
 
-/** What journald keeps; null where it keeps nothing. Exported for its test, as are the others. */
+/** Messages from journald; null if there is no journal. This and the other sources are exported for tests. */
 export async function journalMessages(folders: readonly string[] = JOURNALS): Promise<readonly LogMessage[] | null> {
   const folder = folders.find((each) => namesIn(each).some((machine) => namesIn(join(each, machine)).some((name) => name.endsWith('.journal'))));
   if (folder === undefined) return null;
@@ -36,7 +36,7 @@ export async function journalMessages(folders: readonly string[] = JOURNALS): Pr
   return text === null ? null : text.split('\n').flatMap((line) => (line === '' ? [] : (journalMessage(line) ?? [])));
 }
 
-/** What syslog has written into files; null where it has none that can be read. */
+/** Messages from syslog's files; null if none is readable. */
 export function fileMessages(now: Millis, files: readonly (readonly string[])[] = FILES): readonly LogMessage[] | null {
   const texts = files.flatMap((names) => names.map(endOf).find((text) => text !== null) ?? []);
   if (texts.length === 0) return null;
@@ -48,7 +48,7 @@ export function fileMessages(now: Millis, files: readonly (readonly string[])[] 
   );
 }
 
-/** What the kernel still has in memory; null where it does not say. Each read gives one record, and `EAGAIN` is the end. */
+/** Messages from the kernel's ring buffer; null if it is unreadable. Each read returns one record, and `EAGAIN` marks the end. */
 export function kernelMessages(now: Millis, path = '/dev/kmsg'): readonly LogMessage[] | null {
   const descriptor = opened(path);
   if (descriptor === null) return null;
@@ -95,12 +95,12 @@ function endOf(path: string): string | null {
   }
 }
 
-/** Without waiting: a file may turn out to be a pipe. */
+/** Non-blocking, because the file could be a pipe. */
 function opened(path: string): number | null {
   try {
     return openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
-    if (error instanceof Error) return null; // not there, or not for us
+    if (error instanceof Error) return null; // missing or not readable
     throw error;
   }
 }

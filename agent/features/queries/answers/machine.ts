@@ -1,4 +1,4 @@
-/** Answers from what the agent knows of its machine anyway. */
+/** Answers that use facts the agent already collects. */
 import { availableParallelism } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';

@@ -1,4 +1,4 @@
-/** Answers about what runs on a machine, and about the others that it reaches. */
+/** Answers about a machine's processes and its links to other nodes. */
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/limits.ts';
@@ -21,7 +21,7 @@ export const processes: Answerer = ({ facts }) => {
     .slice(0, LIMITS.processesMax);
 };
 
-/** Node calls the first thread of all its programs the same, this agent among them; the command line has the name. */
+/** Node names the main thread of every program "MainThread", so the name comes from the command line. */
 function programOf(facts: FactsRoot, pid: string): string | null {
   const name = facts.text(`/proc/${pid}/comm`);
   return name === 'MainThread' ? (/^[^\0]*?([^/\0]+)(?:\0|$)/.exec(facts.text(`/proc/${pid}/cmdline`) ?? '')?.[1] ?? name) : name;

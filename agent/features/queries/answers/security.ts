@@ -1,6 +1,6 @@
 /**
- * A look for what could be used against a machine. Reads only; programs of the system do the long searches, at the lowest priority. What is found is no verdict: it is compared
- * across nodes, and what only one of them has is worth a look.
+ * A read-only scan for weaknesses. System programs do the long searches, at the lowest priority. Findings are compared across nodes, and those unique to one
+ * node stand out.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
@@ -13,7 +13,7 @@ import { listenersOf } from './listeners.ts';
 import { outputOf } from './program.ts';
 
 const SEARCHED = ['/bin', '/sbin', '/usr', '/etc', '/opt', '/srv', '/var', '/home', '/root'];
-/** UDP ports from here on are taken at random by whoever asks something. */
+/** UDP ports from here on are ephemeral client ports. */
 const RANDOM_PORT_FIRST = 32_768;
 
 export const security: Answerer = async ({ facts, subject }) => {
@@ -22,7 +22,7 @@ export const security: Answerer = async ({ facts, subject }) => {
   return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(Date.now()), ...searches.flatMap((rows) => rows ?? [])];
 };
 
-/** Ports that others may be able to reach, with the names that `/etc/services` has for them. Exported for its test, as are the others. */
+/** Ports that may be reachable, named from `/etc/services`. This and the other checks are exported for tests. */
 export function openPorts(facts: FactsRoot): readonly Row[] {
   const names = new Map(
     [...(facts.text('/etc/services') ?? '').matchAll(/^([\w-]+)\s+(\d+)\/(tcp|udp)/gm)].map(([, name, port, kind]) => [`${kind ?? ''} ${port ?? ''}`, name]),
@@ -32,7 +32,7 @@ export function openPorts(facts: FactsRoot): readonly Row[] {
   return [...ports].map((port) => ({ finding: 'open port', what: names.has(port) ? `${port} (${names.get(port) ?? ''})` : port, count: null }));
 }
 
-/** What `sshd` allows that others had better not use; the first word on a setting counts, as it does for `sshd`. */
+/** Risky `sshd` settings. The first occurrence of a setting counts, as it does for `sshd`. */
 export function sshSettings(facts: FactsRoot): readonly Row[] {
   const main = facts.text('/etc/ssh/sshd_config');
   if (main === null) return [];
@@ -59,7 +59,7 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
   try {
     file = openSync(path, 'r');
   } catch (error) {
-    if (error instanceof Error) return []; // none are kept here
+    if (error instanceof Error) return []; // this machine keeps no such log
     throw error;
   }
   try {
@@ -74,7 +74,7 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
   }
 }
 
-/** Files that give rights to whoever starts them, and files that everybody may change. */
+/** Setuid, setgid and world-writable files. */
 export async function riskyFiles(folders: readonly string[] = SEARCHED): Promise<readonly Row[]> {
   const which = ['(', '-type', 'f', '-perm', '/6000', '-printf', 's%p\\n', ')', '-o', '(', '-type', 'f', '-perm', '-0002', '-printf', 'w%p\\n', ')'];
   const lines = ((await outputOf('find', [...folders, '-xdev', ...which])) ?? '').split('\n').sort();

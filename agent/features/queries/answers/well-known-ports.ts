@@ -1,6 +1,6 @@
 /**
- * TCP ports that are knocked at wherever a node says what it listens on: services of small machines, and doors that malware likes to open. Data; one name for one port, so that nodes can be
- * compared whatever their own lists of names say.
+ * TCP ports that are always probed: common services of small machines, and ports popular with malware. Each has one fixed name, so that nodes are comparable
+ * whatever their `/etc/services` says.
  */
 const NAMES = `
 21 ftp, 22 ssh, 23 telnet, 25 smtp, 53 dns, 79 finger, 80 http, 81 http, 88 kerberos, 110 pop3, 111 rpcbind, 113 ident, 119 nntp, 135 msrpc, 139 netbios, 143 imap, 179 bgp,
@@ -15,7 +15,7 @@ const NAMES = `
 11434 ollama, 12345 -, 13337 -, 19999 netdata, 20000 -, 22222 ssh, 25565 minecraft, 27017 mongodb, 27374 -, 30000 -, 31337 -, 32400 plex, 32764 -, 37215 -, 44818 ethernet-ip, 48101 -,
 49152 upnp, 50000 -, 52869 upnp, 54321 -, 55555 -, 60000 -, 62078 -, 65535 -`;
 
-/** Ports with what usually listens there; null where nothing does by custom. */
+/** Each port's usual service; null if it has none. */
 export const WELL_KNOWN_PORTS: ReadonlyMap<number, string | null> = new Map(
   NAMES.split(',').map((entry) => {
     const [port = '', name = '-'] = entry.trim().split(' ');

@@ -1,43 +1,43 @@
-/** Bounds of asking many nodes at once. */
+/** Limits of queries to many nodes. */
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const QUESTION_LIMITS = {
-  /** Rows of one answer; more are cut, the least important ones. */
+  /** Rows of one answer; the least important ones are dropped. */
   rowsMax: 200,
   /** Characters of one value; longer ones are cut. */
   valueCharactersMax: 200,
-  /** How long all nodes together may take; who has not answered by then is named as silent. */
+  /** The longest deadline of a query; nodes that miss it are reported as silent. */
   deadlineMsMax: 10 * MINUTE,
   /** Bytes of one answer after it was unpacked; a larger one is not read. */
   answerBytesMax: 1024 * 1024,
-  /** Files named by one security scan, each kind by itself. */
+  /** Files of each kind that one security scan lists. */
   filesMax: 50,
-  /** What a search of the disk, or of outdated packages, may take. */
+  /** How long a search of the disk or for outdated packages may take. */
   searchMsMax: 45 * SECOND,
-  /** An answer is given again for as long as it took to find, and for so long at least. */
+  /** An answer is cached for as long as it took to compute, and at least this long. */
   freshMsMin: SECOND / 2,
   /** How long CPU use is measured. */
   cpuSampleMs: SECOND / 5,
-  /** The largest processes that are told of. */
+  /** How many of the largest processes are listed. */
   processesMax: 10,
-  /** Ports that one node is knocked at; more are not looked at. */
+  /** Ports probed on one node; the rest are skipped. */
   portsMax: 400,
-  /** How long a port may take to answer: long enough for a second attempt, where the first was lost. */
+  /** How long a port may take to respond: enough for one retransmission. */
   knockMsMax: 1.5 * SECOND,
-  /** How long an open port may take to speak first, and to close its end. */
+  /** How long to wait for an open port's greeting, and for it to close. */
   greetingMsMax: SECOND,
   farewellMsMax: SECOND / 2,
-  /** Ports that this node knocks at in one moment, whoever asks; the others wait. */
+  /** Concurrent port probes from this node; further ones wait. */
   knocksMax: 500,
-  /** How long a member may take to knock at this node at all of them, and how many are asked before it gives up. */
+  /** How long a member may take to probe this node, and how many members are tried. */
   knockedMsMax: 15 * SECOND,
   knockersMax: 3,
-  /** How far a look into the system log goes back, and how many messages and bytes of each log it reads, the newest. */
+  /** How far back the system log is read, and the most messages and bytes read from the end of each log. */
   logMsMax: HOUR,
   logMessagesMax: 5_000,
   logBytesMax: 2 * 1024 * 1024,
-  /** What the system's own reader of its log may take. */
+  /** How long the system's log reader may take. */
   logReadMsMax: 10 * SECOND,
-  /** Different messages that are told of, the worst first. */
+  /** Distinct messages listed, the most severe first. */
   logRowsMax: 50,
 } as const;

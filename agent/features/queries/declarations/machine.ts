@@ -1,4 +1,4 @@
-/** Questions about what a machine is, and how it is. */
+/** Questions about a machine's hardware and state. */
 import { SECOND } from '#core/time/time.ts';
 import { phrases, type Question } from '#agent/features/queries/declarations/question.ts';
 

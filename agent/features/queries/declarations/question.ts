@@ -1,27 +1,25 @@
-/** What every node can be asked about itself, as data: the command line, the answers of nodes, comparisons and sentences are all made from it. */
+/** Declares what nodes can be asked. The command line, the answers, the comparisons and the sentence parser all derive from these declarations. */
 
-/** How a value is meant, and shown. */
+/** A value's unit, which also selects its format. */
 export type Unit = 'text' | 'count' | 'bytes' | 'percent' | 'celsius' | 'ms' | 'seconds';
 
-/** One field of an answer. */
 export interface Column {
   readonly name: string;
   readonly unit: Unit;
   readonly text: string;
-  /** Says what the row is about: rows of different nodes are compared where these are equal. */
+  /** Identifies the row. Rows from different nodes are compared if these columns are equal. */
   readonly isSubject?: true;
-  /** A subject that is a sentence: numbers, times and addresses in it do not make a difference. */
+  /** A free-text subject. Numbers, times and addresses in it are ignored when comparing. */
   readonly isSentence?: true;
-  /** Says where the answer is from: no difference between nodes. */
+  /** Names the answer's source, and is not compared. */
   readonly isSource?: true;
-  /** Its values in the order in which rows stand; others come behind them. */
+  /** The sort order of its values; unlisted values come last. */
   readonly order?: readonly string[];
-  /** Values that are worth a look by themselves, with what they mean. */
+  /** Values that are suspicious in themselves, with their meaning. */
   readonly odd?: Readonly<Record<string, string>>;
 }
 
 export type Value = string | number | null;
-/** A row of an answer, by column. */
 export type Row = Readonly<Record<string, Value>>;
 
 /** `exists`: there is any row. */
@@ -38,7 +36,7 @@ export interface Adjective {
   readonly rows?: 'none';
 }
 
-/** How people speak of a question, besides by its name. */
+/** The words that refer to a question, besides its name. */
 export interface Speech {
   /** Names of the thing itself: "temperature". A plural in -s needs no entry. */
   readonly nouns?: readonly string[];
@@ -53,16 +51,16 @@ export interface Speech {
   /** "hotter", and its opposite. */
   readonly above?: readonly string[];
   readonly below?: readonly string[];
-  /** Words that mean it where no other question is named: "scan". */
+  /** Words that select it if no other question is named: "scan". */
   readonly implied?: readonly string[];
   /** The column that is meant by "more than", "most" and "top 3"; `free` is its opposite, where there is one. */
   readonly measure?: string;
   readonly free?: string;
-  /** Strangers can bring it about, with a failed login for one: it never chooses the nodes that something is done to. */
+  /** Outsiders can influence the answer, for example with a failed login, so it never selects the targets of an action. */
   readonly isForeign?: true;
 }
 
-/** The declaration of a question. It is told nothing but the nodes and only reads: its class of risk is `none`. */
+/** A question's declaration. Questions take no arguments besides the nodes and only read, so their risk class is `none`. */
 export interface Question {
   readonly name: string;
   readonly summary: string;
@@ -70,11 +68,11 @@ export interface Question {
   readonly needs: string;
   readonly speech?: Speech;
   readonly columns: readonly Column[];
-  /** Answers of several nodes are best read as a matrix: a column for each value of `by`, and this value in it. */
+  /** Shows the answers as a matrix, with one column for each value of `by` and `value` in the cells. */
   readonly matrix?: { readonly by: string; readonly value: string };
   /** Kinds of rows that can be asked for alone, which is faster. */
   readonly subjects?: readonly string[];
-  /** The answer says something about people or weak points: members below T2 are not told. */
+  /** The answer reveals people or weak points, so it requires T2. */
   readonly isPrivate: boolean;
   /** How long an ordinary node may take. */
   readonly tookMsMax: number;

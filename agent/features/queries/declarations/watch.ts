@@ -1,4 +1,4 @@
-/** Questions about what goes on around a machine: links, weak points, ports, complaints. */
+/** Questions about a machine's links, weak points, ports and logs. */
 import { SECOND } from '#core/time/time.ts';
 import { phrases, type Question } from '#agent/features/queries/declarations/question.ts';
 
