@@ -17,6 +17,8 @@ export const IMAGE_LIMITS = {
   /** Loading an image needs this many times its compressed size, and leaves the reserve free. */
   unpackedFactor: 4,
   reserveBytes: 100 * MIB,
+  /** An image that could not be loaded in advance is tried again after this time. */
+  preloadRetryMs: 10 * SECOND,
   /** An image that nothing uses is removed after this time. */
   unusedMsMax: 7 * DAY,
   /** Time between searches for unused images. */

@@ -25,6 +25,7 @@ export class LocalImages {
   readonly #file: StateFile;
   readonly #loaded: Map<string, LoadedImage>;
   readonly #loading = new Map<string, Promise<LoadedImage>>();
+  readonly #failures = new Map<string, { readonly error: unknown; readonly at: number; readonly delayMs: number }>();
 
   constructor(platform: Platform, library: Library) {
     this.#platform = platform;
@@ -38,11 +39,25 @@ export class LocalImages {
     const present = await (await this.#platform.workloads.containers()).images();
     for (const digest of digests) if (!present.includes(digest)) this.#loaded.delete(digest);
     const images: LoadedImage[] = [];
-    for (const digest of digests) images.push(await this.preload(digest));
+    for (const digest of digests) images.push(await this.#loadOnce(digest));
     return images;
   }
 
-  async preload(digest: string): Promise<LoadedImage> {
+  /** Each attempt writes the whole image, so the delay after a failure doubles. */
+  async preload(digest: string): Promise<void> {
+    const now = (): number => this.#platform.clock.now().mono;
+    const failed = this.#loaded.has(digest) ? undefined : this.#failures.get(digest);
+    if (failed !== undefined && now() < failed.at + failed.delayMs) throw failed.error;
+    try {
+      await this.#loadOnce(digest);
+      this.#failures.delete(digest);
+    } catch (error) {
+      this.#failures.set(digest, { error, at: now(), delayMs: Math.min(LIMITS.collectMs, 2 * (failed?.delayMs ?? 0) || LIMITS.preloadRetryMs) });
+      throw error;
+    }
+  }
+
+  async #loadOnce(digest: string): Promise<LoadedImage> {
     const known = this.#loaded.get(digest) ?? this.#loading.get(digest);
     if (known !== undefined) return known;
     const loading = this.#load(digest).finally(() => this.#loading.delete(digest));

@@ -54,7 +54,7 @@ export function start(platform: Platform): Service<'images'> {
         return pin;
       },
       load: (digests) => local.load(digests),
-      preload: async (digest) => void (await local.preload(digest)),
+      preload: (digest) => local.preload(digest),
       preloadFiles: (digest) => local.preloadFiles(digest),
       files: (digest) => local.files(digest),
     },

@@ -24,6 +24,7 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['health-cmd', { healthCommand: undefined }],
   ['start-period', { startPeriodMs: undefined }],
   ['stop-timeout', { stopTimeoutMs: undefined }],
+  ['image', { containers: undefined }],
   ['memory', { memoryBytes: undefined }],
   ['grant', { grant: undefined }],
   ['volume', { volumes: undefined }],
@@ -55,11 +56,19 @@ export async function restoreService(invocation: Invocation, context: VerbContex
 }
 
 function without(spec: ServiceSpec, field: string): ServiceSpec {
-  if (UNSET.has(field)) return { ...spec, ...UNSET.get(field) };
+  if (UNSET.has(field)) return { ...spec, containers: containersWithout(spec, field), ...UNSET.get(field) };
   const known = [...UNSET.keys(), ...Object.keys({ ...spec.env, ...spec.secrets })];
   if (!known.includes(field)) throw new Fault('RN-CLI-001', `cannot unset '${field}'; choose from ${known.join(', ')}`);
   const omit = (variables: ServiceSpec['env']): ServiceSpec['env'] => Object.fromEntries(Object.entries(variables).filter(([name]) => name !== field));
   return { ...spec, env: omit(spec.env), secrets: omit(spec.secrets) };
+}
+
+/** Takes back what `--port` and `--volume` added. */
+function containersWithout({ containers, port }: ServiceSpec, field: string): ServiceSpec['containers'] {
+  const own = containers?.[MAIN_CONTAINER];
+  if (own === undefined) return containers;
+  const ports = own.ports?.filter(({ host }) => field !== 'port' || host !== port);
+  return { ...containers, [MAIN_CONTAINER]: { ...own, ports, mounts: own.mounts?.filter(({ type }) => field !== 'volume' || type !== 'volume') } };
 }
 
 function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {

@@ -40,6 +40,8 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   readonly #root: string;
   /** By unit. */
   readonly #checks = new Map<string, Checks>();
+  /** The units that `restart` is replacing. */
+  readonly #restarting = new Set<string>();
 
   /** `root` holds a folder for each service. */
   constructor(root: string) {
@@ -69,6 +71,7 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   /** Also starts the health checks that are due. Stops the service and throws if its containers could not be started. */
   async inspect(service: string): Promise<ProcessState | undefined> {
     const { containers } = this.#planOf(service);
+    const replaced = new Set(this.#restarting);
     const keys = 'LoadState,SubState,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
     const shown = await run(['systemctl', 'show', `--property=${keys}`, unitOf(service), ...containers.map(({ name }) => containerUnit(service, name))]);
     const [parent = {}, ...units] = shown
@@ -80,7 +83,15 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       if (failure === undefined) return undefined;
       throw new Error(failure);
     }
-    const statuses = containers.map((each, index): ContainerStatus => ({ name: each.name, state: this.#stateOf(service, each, units[index] ?? {}) }));
+    const statuses = containers.map((each, index): ContainerStatus => ({
+      name: each.name,
+      state: [replaced, this.#restarting].some((set) => set.has(containerUnit(service, each.name)))
+        ? 'starting'
+        : this.#stateOf(service, each, units[index] ?? {}),
+    }));
+    // Somebody has stopped its unit, which systemd does not undo.
+    if (statuses.some(({ state }, index) => containers[index]?.isPermanent === true && (state === 'failed' || state === 'completed')))
+      return this.stop(service).then(() => undefined);
     // An unknown figure is "[not set]" or 2^64 - 1.
     const sum = (key: string): number => units.reduce((total, unit) => total + (Number(unit[key]) < 2 ** 63 ? Number(unit[key]) : 0), 0);
     const down = statuses.find(({ state }) => state === 'restarting' || state === 'failed');
@@ -136,8 +147,11 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
 
   async restart(service: string, container: string | undefined): Promise<void> {
     const name = this.#find(service, container);
-    await run(['systemctl', 'stop', containerUnit(service, name)], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-    const { code } = await outputOf(['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'], 10 * MINUTE);
+    const unit = containerUnit(service, name);
+    this.#restarting.add(unit);
+    const { code } = await run(['systemctl', 'stop', unit], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 })
+      .then(() => outputOf(['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'], 10 * MINUTE))
+      .finally(() => this.#restarting.delete(unit));
     if (code !== 0) throw new Error(`container ${name} cannot start: ${this.#read(service, `${name}.error`)?.split('\n').at(-1) ?? ''}`);
   }
 

@@ -18,7 +18,7 @@ export const bindTo = (unit: string | undefined): readonly string[] => (unit ===
 
 /** What a later agent needs to know of a running service. */
 export interface Plan {
-  readonly containers: readonly { readonly name: string; readonly check?: Omit<HealthCheck, 'command'> | undefined }[];
+  readonly containers: readonly { readonly name: string; readonly isPermanent: boolean; readonly check?: Omit<HealthCheck, 'command'> | undefined }[];
   readonly ports: readonly string[];
 }
 
@@ -53,7 +53,11 @@ export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, ho
     return { name, spec, image, check: healthCheckOf(spec, image, resolve) };
   });
   const plan: Plan = {
-    containers: ordered.map(({ name, check }) => ({ name, check: check && { ...check, command: undefined } })),
+    containers: ordered.map(({ name, spec, check }) => ({
+      name,
+      isPermanent: (spec.restart ?? 'always') === 'always' && spec.restartsMax === undefined,
+      check: check && { ...check, command: undefined },
+    })),
     ports: portLabels(group),
   };
   return [
@@ -150,6 +154,8 @@ function containerFiles(service: ServiceWorkload, { name, spec, image, check }: 
         ...['Type=notify', 'NotifyAccess=all', 'KillMode=mixed', 'Delegate=yes', 'CPUAccounting=yes', 'TimeoutStartSec=10min', 'OOMPolicy=continue'],
         ...bindTo(unitOf(service.name)),
         ...bindTo(service.volumes?.fence),
+        // They stop in the reverse order.
+        ...Object.keys(spec.dependsOn ?? {}).map((other) => `After=${containerUnit(service.name, other)}`),
         ...[`Restart=${spec.restart ?? 'always'}`, `RestartSec=${String(service.restartMs)}ms`],
         ...(spec.restartsMax === undefined ? ['StartLimitIntervalSec=0'] : ['StartLimitIntervalSec=1y', `StartLimitBurst=${String(spec.restartsMax + 1)}`]),
         ...[`ExecStop=${script.join(' ')} stop`, `ExecStopPost=${script.join(' ')} exited`, `TimeoutStopSec=${String(stopMs + 20 * SECOND)}ms`],
