@@ -55,6 +55,7 @@ test('only the platform starts workloads', () => {
   const allowed = [
     'hardware/binding/otp-binding.ts',
     'hardware/facts/background-report.ts',
+    'images/push-command.ts',
     'onboarding/colonize/appliance.ts',
     'onboarding/seed/apply.ts',
     'plugins/host/serve.ts',

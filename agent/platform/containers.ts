@@ -1,7 +1,7 @@
 /** `platform.workloads.containers()`: Podman on this node (docs/internals/containers.md). */
 import { existsSync } from 'node:fs';
 import type { Spawned } from './sandbox/execution.ts';
-import type { ContainerSpec } from './workloads/container-spec.ts';
+import type { ContainerSpec } from './container-spec.ts';
 
 /** What a node with Podman announces. */
 export const CONTAINERS_SKILL = 'containers';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { BundledFile, LoadedImage } from '#agent/platform/containers.ts';
 import type { ApiMethodSpec, Contract } from '#agent/platform/contract.ts';
 import { nothing } from '#agent/platform/inputs.ts';
-import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/workloads/container-spec.ts';
+import { digestSchema, imagePin, type ImagePin, imageReference } from '#agent/platform/container-spec.ts';
 import { errors } from './errors.ts';
 
 export const bundle = z

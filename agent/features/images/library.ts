@@ -4,7 +4,7 @@ import { type ObjectStore, systemName } from '#agent/features/objects/object-sto
 import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
-import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import type { ImagePin } from '#agent/platform/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';

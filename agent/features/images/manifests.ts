@@ -2,7 +2,7 @@
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
 import type { LoadedImage } from '#agent/platform/containers.ts';
-import { containerPath, digestSchema } from '#agent/platform/workloads/container-spec.ts';
+import { containerPath, digestSchema } from '#agent/platform/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './limits.ts';

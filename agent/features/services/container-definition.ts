@@ -1,5 +1,5 @@
 /** Completes and checks the containers of a definition before it is stored. */
-import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { effectiveContainers, secretValuesOf } from './containers.ts';

@@ -1,6 +1,6 @@
 /** What a definition means for its containers. Pure. */
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
-import { containerGrants, type Containers, type ContainerSpec, type ContainerValue, publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import { containerGrants, type Containers, type ContainerSpec, type ContainerValue, publishedPorts } from '#agent/platform/container-spec.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 

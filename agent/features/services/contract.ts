@@ -7,7 +7,7 @@ import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containerName, containersSchema } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, containersSchema } from '#agent/platform/container-spec.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';

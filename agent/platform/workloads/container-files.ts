@@ -6,7 +6,7 @@ import { type BundledFile, type ContainerGroup, type HealthCheck, localImage } f
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import type { ServiceWorkload } from '../workloads.ts';
 import { containerArguments, healthCheckOf, networkName, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
-import { type ContainerMount, publishedPorts, startOrder } from './container-spec.ts';
+import { type ContainerMount, publishedPorts, startOrder } from '../container-spec.ts';
 import { CONTAINER_DATA, unitOf } from './systemd-driver.ts';
 
 /** Podman reads longer lines of an environment file wrongly. */

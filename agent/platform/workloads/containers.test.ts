@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
-import { containerGrants, containerSpec, isBoundToNode, startOrder } from './container-spec.ts';
+import { containerGrants, containerSpec, isBoundToNode, startOrder } from '../container-spec.ts';
 
 const image = { digest: `sha256:${'a'.repeat(64)}`, volumes: [] };
 const placement = { service: 'web', name: 'main', hosts: [], hasMemoryController: true };
