@@ -1,18 +1,17 @@
 /**
- * Until when the leader may act alone: from the time at which it *sent* the newest heartbeat that a
- * quorum has answered, on its own monotonic clock. What it may be used for: scheduling, the gateway. Never for
- * reads, membership, approvals, secrets. A clock that jumped, a process that stalled, a transfer of leadership void it.
+ * The leader's lease. It runs on the leader's monotonic clock from the time it *sent* the newest heartbeat that a quorum acknowledged. It may be used for
+ * scheduling and the gateway, but never for reads, membership, approvals or secrets. A clock jump, a process stall or a leadership transfer voids it.
  */
 import type { Instant, Millis } from '#core/time/time.ts';
 import { clockJumpMsMax, type Timing } from '../config/timing.ts';
 import { LEASE_LIMITS as LIMITS } from './limits.ts';
 
-/** The heartbeats of one leader, numbered from 1, and what they are worth. Owned by the leader of one term. */
+/** Tracks the heartbeat rounds of one leader's term, numbered from 1. */
 export class Lease {
   readonly #timing: Timing;
   readonly #sent = new Map<number, Instant>();
   #round = 0;
-  /** Rounds up to this one count for nothing. */
+  /** Rounds up to this one give no lease. */
   #voidRound = 0;
   #forfeited = false;
 
@@ -25,7 +24,7 @@ export class Lease {
     return this.#round;
   }
 
-  /** A heartbeat goes out now; its number. */
+  /** Starts a heartbeat round and returns its number. */
   begin(now: Instant): number {
     this.#round += 1;
     this.#sent.set(this.#round, now);
@@ -33,12 +32,12 @@ export class Lease {
     return this.#round;
   }
 
-  /** Everything confirmed so far was confirmed to somebody whose clock cannot be believed. */
+  /** Voids all rounds so far, because the clock was unreliable. */
   voidNow(): void {
     this.#voidRound = this.#round;
   }
 
-  /** For the rest of this term there is none: votes may be given past it (C-11). */
+  /** Gives up the lease for the rest of this term, because voters may now ignore it (C-11). */
   forfeit(): void {
     this.#forfeited = true;
   }
@@ -47,7 +46,7 @@ export class Lease {
     return this.#forfeited;
   }
 
-  /** How much longer, given the newest round that a quorum has answered; 0 for not at all. */
+  /** The remaining lease time, given the newest round that a quorum acknowledged; 0 if there is none. */
   leftMs(quorumRound: number, now: Instant): Millis {
     if (this.#forfeited || quorumRound <= this.#voidRound) return 0;
     const sent = this.#sent.get(quorumRound);
@@ -58,7 +57,7 @@ export class Lease {
   }
 }
 
-/** Notices that the present does not follow from the past: a clock that was set, a machine that slept, a loop that stood still. */
+/** Detects breaks in time: a clock that was set, a suspended machine or a stalled event loop. */
 export class PresenceWatch {
   readonly #timing: Timing;
   #last: Instant | null = null;
@@ -67,7 +66,7 @@ export class PresenceWatch {
     this.#timing = timing;
   }
 
-  /** What happened since the last step, given when a step was due; null for nothing. */
+  /** Describes any break since the last step, given when this step was due; null if there was none. */
   look(now: Instant, dueAt: Millis): string | null {
     const last = this.#last;
     this.#last = now;

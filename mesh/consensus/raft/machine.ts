@@ -21,7 +21,7 @@ export interface ConsensusView {
   readonly role: Role;
   readonly term: number;
   readonly leader: ServerId | null;
-  /** When a leader was last heard, monotonic; now, where this one leads. */
+  /** The monotonic time of the last message from a leader; the current time if this server leads. */
   readonly heardAt: Millis;
   readonly commit: number;
   readonly applied: number;
@@ -68,7 +68,7 @@ export class ConsensusMachine {
     return config.voters.length === 1 && config.learners.length === 0 && commit === log.lastIndex && this.ready;
   }
 
-  /** All that it shows. Made for each asking: who wants one thing of it, often, has it by itself above. */
+  /** The full state, built on every call. Frequent callers should use the getters above. */
   get view(): ConsensusView {
     const node = this.#node;
     return {
@@ -88,7 +88,7 @@ export class ConsensusMachine {
     };
   }
 
-  /** The right to act alone, as it stands at this instant; ask again before every use. */
+  /** The lease at this instant. Check it again before every use. */
   lease(now: Instant): HeldLease | null {
     return leaseAt(this.#node, now);
   }

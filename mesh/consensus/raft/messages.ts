@@ -1,26 +1,25 @@
 /**
- * What the servers of one log say to each other. Requests and replies pair; every message carries the sender's term.
- * Whoever delivers them has authenticated the sender and dropped those of other meshes, of non-members and of contested
- * identities.
+ * The Raft messages. Each carries the sender's term. The transport has already authenticated the sender and dropped messages from other meshes, non-members and
+ * contested identities.
  */
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { LogEnd, PackedEntry } from '../log.ts';
 
-/** "Would you vote for me?" Changes nothing at whoever is asked; `term` is the one that the sender would stand in. */
+/** Asks whether the receiver would grant its vote, without changing its state. `term` is the term that the sender would campaign in. */
 export interface PreVoteRequest {
   readonly kind: 'pre-vote-request';
   readonly term: number;
   readonly end: LogEnd;
 }
 
-/** `term` is the one asked for where granted, else the one of the answerer. */
+/** `term` is the requested term if granted, else the responder's own. */
 export interface PreVoteReply {
   readonly kind: 'pre-vote-reply';
   readonly term: number;
   readonly granted: boolean;
 }
 
-/** `transfer`: the leader itself gave way and has no lease any more. */
+/** `transfer`: the leader is handing over and has given up its lease. */
 export interface VoteRequest {
   readonly kind: 'vote-request';
   readonly term: number;
@@ -28,7 +27,7 @@ export interface VoteRequest {
   readonly transfer: boolean;
 }
 
-/** A grant carries the signed vote; also told to those who did not ask, so that they can remind the voter of it. */
+/** A grant carries the signed vote. It is also sent to other servers, so that they can remind the voter of it after a restart. */
 export interface VoteReply {
   readonly kind: 'vote-reply';
   readonly term: number;
@@ -46,8 +45,8 @@ export interface AppendRequest {
 }
 
 /**
- * Sent when everything it speaks of is on the disk. `accepted`: the log agrees with the leader's up to `match`. Else
- * `hint` is the newest place at which it may agree, and `match` the place that did not fit.
+ * Sent once the entries are persisted. If `accepted`, the log matches the leader's up to `match`. Otherwise `match` is the index that did not match, and `hint`
+ * the newest one that might.
  */
 export interface AppendReply {
   readonly kind: 'append-reply';
@@ -56,13 +55,13 @@ export interface AppendReply {
   readonly accepted: boolean;
   readonly match: number;
   readonly hint: LogEnd;
-  /** Which life of the sender this is; what earlier ones have said is void. */
+  /** The sender's incarnation. Replies from earlier ones are void. */
   readonly incarnation: number;
-  /** The sender lost state that it had promised to keep: it must not be counted (C-22). */
+  /** The sender lost persisted state, so it must not count towards a quorum (C-22). */
   readonly damaged: boolean;
 }
 
-/** A piece of a snapshot, with its proof behind it, for whoever is behind the beginning of the log. */
+/** A chunk of a snapshot followed by its proof, for a server whose log ends before the leader's begins. */
 export interface SnapshotRequest {
   readonly kind: 'snapshot-request';
   readonly term: number;
@@ -73,7 +72,7 @@ export interface SnapshotRequest {
   readonly piece: Uint8Array;
 }
 
-/** A voter's state at an index, by its digest, signed: the leader has it committed when a quorum says the same. */
+/** A voter's signed digest of its state at an index. The leader commits it once a quorum reports the same. */
 export interface StateTold {
   readonly kind: 'state-told';
   readonly term: number;
@@ -94,20 +93,20 @@ export interface SnapshotReply {
   readonly damaged: boolean;
 }
 
-/** The leader gives way to the receiver, which stands at once. */
+/** Hands leadership to the receiver, which starts an election at once. */
 export interface TimeoutNow {
   readonly kind: 'timeout-now';
   readonly term: number;
 }
 
-/** "I restarted; what do you know?" `nonce` comes back, so that answers to an earlier start do not count. */
+/** Sent after a restart to recover the term and vote. The reply echoes `nonce`, so that replies to an earlier start are ignored. */
 export interface RecoverRequest {
   readonly kind: 'recover-request';
   readonly term: number;
   readonly nonce: number;
 }
 
-/** The highest term known, and the newest vote of the asker. */
+/** The highest known term, and the requester's newest vote. */
 export interface RecoverReply {
   readonly kind: 'recover-reply';
   readonly term: number;

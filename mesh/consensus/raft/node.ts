@@ -1,7 +1,6 @@
 /**
- * The state of one server, and the output that the present step is building. Everything else in this folder is a function
- * on it: elections, following, leading. What is sent waits for every write that was issued before it, except what a
- * leader tells its followers: those are not promises (Ongaro §10.2.1).
+ * The state of one server, and the output that the current step is building. The other files in this folder are functions on it. A message waits for every
+ * write issued before it, except the leader's messages to its followers (Ongaro §10.2.1).
  */
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
@@ -31,54 +30,54 @@ export interface ConsensusOptions {
   /** The mesh's id, 32 bytes. */
   readonly mesh: Uint8Array;
   readonly self: { readonly id: ServerId; readonly aid: Uint8Array; readonly incarnation: number; readonly signKey: SignKey };
-  /** The key that an entry, or a word of this server about its state, must be signed with; `undefined` where no key is right. */
+  /** The key that must have signed an entry or a state report; `undefined` if no key is valid. */
   readonly keyOf: (signer: Uint8Array | ServerId, entry: LogEntry | null, uncommitted: readonly SealedEntry[]) => Uint8Array | undefined;
-  /** The keys behind a snapshot of somebody else, or why it cannot be of this mesh. */
+  /** The signer keys of another server's snapshot, or why it cannot belong to this mesh. */
   readonly lineage: (content: SnapshotContent) => SignerKeys | string;
-  /** Whether the word of these is enough to put another state in the place of this server's own. */
+  /** Whether these signers suffice to replace this server's state. */
   readonly areTrusted: (signers: readonly ServerId[]) => boolean;
   readonly votes: VotePort;
   readonly timing: Timing;
   readonly limits: { readonly [Name in keyof typeof RAFT_LIMITS]: number };
   /** Bytes of entries or snapshot that fit into one message on the link to a server. */
   readonly linkBytes?: (server: ServerId) => number;
-  /** What this server says first when it leads, in the place of the empty entry: others verify the rest by it. */
+  /** The first entry of this server's term as leader, in place of the empty one. Others use it to verify its later entries. */
   readonly opening?: () => { readonly kind: string; readonly body: Uint8Array } | null;
   /** The configuration of an empty log: the founders. */
   readonly founded: Configuration;
   readonly stored: Stored;
 }
 
-/** What the disk gave back. */
+/** The state loaded from disk. */
 export interface Stored {
   readonly hard: HardState;
   readonly snapshot: StoredSnapshot | null;
-  /** Behind the snapshot, chained, verified. */
+  /** The verified entries after the snapshot. */
   readonly entries: readonly SealedEntry[];
-  /** False where something that had been confirmed is gone: a checksum failed, an older state was restored (C-22). */
+  /** False if confirmed data is missing: a checksum failed or an older state was restored (C-22). */
   readonly intact: boolean;
 }
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** What only a leader has. */
+/** The leader's state. */
 export interface Leading {
   readonly progress: Map<ServerId, Progress>;
   readonly lease: Lease;
   heartbeatAt: Millis;
-  /** First entry of the own term. */
+  /** The first entry of this term. */
   readonly firstIndex: number;
   transfer: { readonly to: ServerId; readonly until: Millis; sent: boolean } | null;
-  /** A witness gives way from then on. */
+  /** When a witness hands over leadership. */
   yieldAt: Millis;
   /** Reads that wait for the answers to a heartbeat. */
   reads: { readonly id: number; readonly round: number; readonly index: number }[];
   /** Proposals of this leader that are not applied yet. */
   readonly waiting: Map<string, { readonly key: ProposalKey; readonly index: number }>;
   changeKey: ProposalKey | null;
-  /** The newest word of each server about its state. */
+  /** Each server's latest state report. */
   readonly states: Map<ServerId, StateTold>;
-  /** Why a change that it would make by itself is not possible. */
+  /** Why an automatic configuration change is blocked. */
   waitsFor: string | null;
 }
 
@@ -100,7 +99,7 @@ export class RaftNode {
   readonly book = new VoteBook();
   proposals = new ProposalTable();
   snapshot: StoredSnapshot | null;
-  /** The present of this step. */
+  /** The time of the current step. */
   now: Present;
 
   role: Role = 'follower';
@@ -112,9 +111,9 @@ export class RaftNode {
   /** The log is on the disk up to here. */
   persisted: number;
   damagedSince: number | null;
-  /** What this life was found to have lost, the mesh has seen to; answers that still tell of it are old news. */
+  /** The mesh has handled this incarnation's data loss, so replies that still report it are stale. */
   isForgiven = false;
-  /** No votes before this: the promise to the lease may have been forgotten with the last run (C-19). */
+  /** No votes before this time, because a restart may have forgotten a promise to honour the lease (C-19). */
   abstainUntil: Millis;
   /** When a leader was last heard. */
   heardAt: Millis = Number.NEGATIVE_INFINITY;
@@ -122,13 +121,13 @@ export class RaftNode {
   answeredRound = 0;
   electionAt: Millis = NEVER;
   recoverAt: Millis = NEVER;
-  /** Who is for us, in this campaign. */
+  /** The servers that granted their vote in this campaign. */
   readonly supporters = new Set<ServerId>();
-  /** The write with the own vote; it counts when that is on the disk. */
+  /** The write that holds this server's own vote, which counts once it is persisted. */
   ownVoteWrite: number | null = null;
   leading: Leading | null = null;
   readonly taker: SnapshotTaker;
-  /** When this voter has told the leader of its state last. */
+  /** When this voter last reported its state to the leader. */
   toldStateAt: Millis = Number.NEGATIVE_INFINITY;
   /** Pieces of a snapshot that is arriving. */
   incoming: { readonly from: ServerId; readonly term: number; readonly index: number; readonly bytes: Uint8Array; offset: number } | null = null;
@@ -137,7 +136,7 @@ export class RaftNode {
   #truncateFrom: number | null = null;
   #append: SealedEntry[] = [];
   #snapshot: StoredSnapshot | null = null;
-  /** Made when somebody needs it. */
+  /** Built on demand. */
   #parcel: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
   /** The last log index of each unconfirmed write. */
   #unconfirmed: { readonly id: number; lastIndex: number }[] = [];

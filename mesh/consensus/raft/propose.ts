@@ -1,7 +1,4 @@
-/**
- * What the layers above ask of the leader: decide this, change that, read, give way. Every refusal says why, and leaves
- * everything as it was.
- */
+/** Handles requests to the leader: proposals, configuration changes, reads and transfers. A refusal gives a reason and changes nothing. */
 import type { ConfigChange } from '../config/change.ts';
 import { isVoter, type ServerId } from '../config/configuration.ts';
 import { bodyBytesMaxOf, type Proposal, type ProposalKey } from '../log.ts';
@@ -13,7 +10,7 @@ import { appendOwn, heartbeatVoters, spread } from './replicate.ts';
 
 const no = (node: RaftNode, code: Refusal['code'], why: string): Refusal => ({ code, why, leader: node.leader });
 
-/** Why this server takes nothing new at the moment; null where it does. */
+/** Why this server accepts no proposal right now, or null. */
 function refusalNow(node: RaftNode, leading: Leading | null): Refusal | null {
   if (leading === null) return no(node, 'not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
   if (leading.transfer !== null) return no(node, 'transferring', `leadership goes to ${leading.transfer.to}`);

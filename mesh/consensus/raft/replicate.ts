@@ -1,7 +1,4 @@
-/**
- * The leader's writing and sending: own entries, what each server gets next, heartbeats. Nothing here waits for the disk;
- * only the leader's own share of a quorum does.
- */
+/** The leader's appends, replication and heartbeats. Nothing here waits for the disk; only the leader's own acknowledgement does. */
 import { sealEntry } from '../entry-codec.ts';
 import type { ProposalKey, SealedEntry } from '../log.ts';
 import { isVoter, serversOf, type ServerId } from '../config/configuration.ts';
@@ -9,7 +6,7 @@ import type { Leading, RaftNode } from './node.ts';
 import { Progress } from './progress.ts';
 import { NO_BASE } from './raft-log.ts';
 
-/** Append an entry of the own term; `key` null for the log's own business. */
+/** Appends an entry of this term. `key` is null for Raft's internal entries. */
 export function appendOwn(node: RaftNode, kind: string, body: Uint8Array, key: ProposalKey | null): SealedEntry {
   const { crypto, self } = node.options;
   const sealed = sealEntry(crypto, self.signKey, {
@@ -26,7 +23,10 @@ export function appendOwn(node: RaftNode, kind: string, body: Uint8Array, key: P
   return sealed;
 }
 
-/** Whoever is in the configuration has a progress, and until a change is committed also whoever was in the one before: it has to agree, and learns that it is out. */
+/**
+ * Tracks progress for every server in the configuration. Until a change is committed that includes the previous one, whose servers must acknowledge it and
+ * learn of their removal.
+ */
 export function syncProgress(node: RaftNode): void {
   if (node.leading === null) return;
   const { progress } = node.leading;
@@ -36,7 +36,7 @@ export function syncProgress(node: RaftNode): void {
   for (const id of servers) if (id !== node.self && !progress.has(id)) progress.set(id, new Progress(node.log.lastIndex + 1, node.now.mono));
 }
 
-/** A heartbeat to everybody, with whatever they still need. */
+/** Sends a heartbeat to every server, with any entries it still needs. */
 export function broadcast(node: RaftNode): void {
   if (node.leading === null) return;
   const { leading } = node;
@@ -54,13 +54,13 @@ export function heartbeatVoters(node: RaftNode, leading: Leading): void {
   for (const [id, progress] of leading.progress) if (progress.pace === 'stream' && isVoter(node.config, id)) sendTo(node, id, progress, true);
 }
 
-/** New entries, or a new commit index, to everybody who can take them now. */
+/** Sends new entries or a new commit index to every server that can accept them. */
 export function spread(node: RaftNode, always = false): void {
   if (node.leading === null) return;
   for (const [id, progress] of node.leading.progress) sendTo(node, id, progress, always && progress.pace === 'stream');
 }
 
-/** What one server gets next; with `always` at least an empty message. */
+/** Sends one server its next entries. With `always`, sends at least an empty message. */
 export function sendTo(node: RaftNode, id: ServerId, progress: Progress, always: boolean): void {
   const { log, limits } = node;
   if (progress.pace === 'snapshot' || progress.next <= log.base.index) return sendSnapshot(node, id, progress, always);
