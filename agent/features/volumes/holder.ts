@@ -61,13 +61,13 @@ export class Holder {
     const { record, disk } = this.#set;
     if (!isReplicated(record) || record.waitMs > 0) return;
     try {
-      await disk.run(() => this.#snapshot());
+      await disk.run(async () => this.#set.record.epoch === this.epoch && this.#snapshot());
       this.failure = null;
     } catch (error) {
       this.failure = messageOf(error);
       throw error;
     }
-    this.replicator.sendAll();
+    if (this.#set.record.epoch === this.epoch) this.replicator.sendAll();
   }
 
   /** Leaves a node that drains, shuts down or may no longer run the service. */
@@ -122,7 +122,7 @@ export class Holder {
         const base = await this.#snapshot();
         await this.replicator.flush(to);
         await this.#set.write((record) => handedOver(record, to, base));
-      });
+      }, this.#set.fence.isStopping);
       parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'info', text: `the volumes of ${service} moved to ${name}` });
     }).finally(() => (this.#target = undefined));
   }
@@ -190,6 +190,7 @@ export class Holder {
   #obstacle(): string | null {
     const { lease, record } = this.#set;
     if (this.#isStopped || record.epoch !== this.epoch) return `its volumes are busy: ${this.activity ?? 'moving'}`;
+    if (this.#set.fence.isStopping) return 'this node is shutting down';
     if (lease.mayStart(record, sinceBoot())) return null;
     return record.waitMs > 0
       ? "waiting until the lease of its volumes' former holder has ended"
@@ -241,13 +242,13 @@ export class Holder {
   }
 
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */
-  async #whileStopped<Result>(work: () => Promise<Result>): Promise<Result> {
+  async #whileStopped<Result>(work: () => Promise<Result>, keepsFence = false): Promise<Result> {
     const set = this.#set;
     this.#isStopped = true;
     try {
-      // During a shutdown it has stopped already.
-      if (!set.fence.isStopping) await set.parts.platform.workloads.services.stop(set.service);
+      await set.parts.platform.workloads.services.stop(set.service);
       return await set.disk.run(async () => {
+        if (keepsFence) return work();
         set.isClosed = true;
         if (hasSystemd() && isReplicated(set.record)) await set.fence.revoke();
         else await set.parts.platform.workloads.services.stop(set.service);

@@ -7,6 +7,7 @@ import { hasSystemd } from '#agent/platform/workloads/root-script.ts';
 import { Copy } from './copy.ts';
 import { refused } from './errors.ts';
 import { Lease, type Versioned } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Parts } from './parts.ts';
 import { Queue } from './queue.ts';
 import type { VolumeSet } from './records.ts';
@@ -93,7 +94,8 @@ export class LocalSet {
 
   applyLease(): void {
     const { deadline, isPinned } = this.lease;
-    if (deadline !== undefined && hasSystemd()) this.fence.setDeadline(this.isClosed ? 0 : deadline);
+    // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
+    if (deadline !== undefined && hasSystemd()) this.fence.setDeadline(this.isClosed ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline);
     if (isPinned === this.#isPinSaved) return;
     if (isPinned) this.#pin.writeJson(this.self);
     else this.#pin.remove();

@@ -1,0 +1,125 @@
+import { expect, test } from 'vitest';
+import { waitFor } from './lab/wait-for.ts';
+import { useLan } from './stage/lan.ts';
+import { adopt, found, waitForMembers } from './stage/mesh.ts';
+import { robonetProgram } from './stage/programs.ts';
+import { expectNobodyQuarantined } from './stage/sentinel.ts';
+
+const programs = () => ({ robonet: robonetProgram() });
+const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) => waitFor(script, { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const volume = async () => JSON.parse(await sh('robonet volume show db --json')).volumes[0];
+const other = (name) => (name === 'a' ? 'b' : 'a');
+
+// Each row is the time of its commit. The client records it outside the volume, once sqlite3 has acknowledged it.
+const CLIENT = `sqlite3 data/db 'pragma journal_mode=wal; create table if not exists commits(at integer primary key)'
+while :; do at=$(date +%s%3N); sqlite3 -cmd '.timeout 5000' data/db "pragma synchronous=full; insert into commits values($at)" && echo $at >>acknowledged; sleep 0.2; done`;
+
+const acknowledged = async (host) => (await sh('cat /var/lib/robonet-services/db/acknowledged', host)).split('\n').map(Number);
+
+async function exported(options = '') {
+  const query = `sqlite3 db 'pragma integrity_check; select at from commits'`;
+  const [integrity, ...rows] = (await sh(`cd $(mktemp -d); robonet volume export db/data - ${options} | tar x; ${query}`, 'keeper')).split('\n');
+  expect(integrity).toBe('ok');
+  return new Set(rows.map(Number));
+}
+
+/** Waits until the service commits on that node. */
+async function runsOn(host) {
+  await eventually(`test "$(tail -1 /var/lib/robonet-services/db/acknowledged)" -gt ${Date.now()}`, host);
+}
+
+const replicated = () =>
+  waitFor(
+    'the copy is recent',
+    { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence },
+    async () => ((await volume()).copies[0]?.ageMs ?? Infinity) < 5_000,
+  );
+
+/** The commits of `from` since `start` that the volume lacks must be the last ones, within the stated time, and kept as a snapshot. */
+async function expectFailover(from, start) {
+  const [{ loss }, rows] = [await volume(), await exported()];
+  const before = (await acknowledged(from)).filter((at) => at >= start);
+  const lost = before.filter((at) => !rows.has(at));
+  expect(before.length).toBeGreaterThan(lost.length);
+  expect(lost).toEqual(before.slice(before.length - lost.length));
+  expect(lost.filter((at) => at < loss.since - 2_000 || at > loss.since + loss.maxMs)).toEqual([]);
+  expect((await acknowledged(other(from))).find((at) => at >= start)).toBeGreaterThan(before.at(-1));
+  expect(await sh('robonet status || true')).toMatch(/service db failed over to \w and lost up to \d+ seconds/);
+  if (lost.length > 0) {
+    await eventually(`robonet volume snapshots db | grep -E -- '-unreplicated .* ${from} '`);
+    const { snapshots } = JSON.parse(await sh('robonet volume snapshots db --json'));
+    const kept = await exported(`--snapshot ${snapshots.findLast(({ label, nodes }) => label === 'unreplicated' && nodes.includes(from)).id}`);
+    expect(lost.filter((at) => !kept.has(at))).toEqual([]);
+  }
+  await sh('robonet volume dismiss db');
+}
+
+// `laptop` has neither systemd nor btrfs. `keeper` is the only voter.
+const lan = useLan(
+  () => [{ name: 'laptop', programs: programs() }, ...['keeper', 'a', 'b'].map((name) => ({ name, kind: 'full', programs: programs() }))],
+  async () => {
+    await found(lan.host('keeper'));
+    await adopt(lan.host('keeper'), ['laptop', 'a', 'b'].map(lan.host));
+    await sh('robonet node verify laptop', 'keeper');
+    await waitForMembers(lan.host('laptop'), ['laptop', 'keeper', 'a', 'b']);
+    await lan.host('laptop').writeFile('/tmp/client.sh', CLIENT);
+    await eventually('robonet service run db --on a --on b --volume data -- sh -c "$(cat /tmp/client.sh)"');
+  },
+);
+
+test('a move and a reboot lose no commit', async () => {
+  const { holder } = await volume();
+  await runsOn(holder);
+  await sh(`robonet volume move db --to ${other(holder)}`);
+  await runsOn(other(holder));
+  await replicated();
+  await lan.host(other(holder)).reboot();
+  await runsOn(holder);
+  const [commits, rows] = [[...(await acknowledged('a')), ...(await acknowledged('b'))], await exported()];
+  expect(commits.filter((at) => !rows.has(at))).toEqual([]);
+  expect((await volume()).loss).toBeNull();
+}, 400_000);
+
+test('after a power cut the standby starts from its snapshot, and the loss is stated', async () => {
+  const [start, { holder }] = [Date.now(), await volume()];
+  await runsOn(holder);
+  await eventually(`test $(date +%s%3N) -gt ${start + 8_000}`);
+  await replicated();
+  await lan.host(holder).powerCut();
+  await runsOn(other(holder));
+  await lan.host(holder).powerOn();
+  await expectFailover(holder, start);
+}, 400_000);
+
+test('the service of a frozen agent is killed before the standby starts', async () => {
+  const [start, { holder }] = [Date.now(), await volume()];
+  await eventually(`test $(date +%s%3N) -gt ${start + 8_000}`);
+  await replicated();
+  await sh('systemctl kill --signal=STOP robonet', holder);
+  await runsOn(other(holder));
+  await sh('! systemctl is-active robonet-service-db; systemctl kill --signal=CONT robonet', holder);
+  await expectFailover(holder, start);
+}, 400_000);
+
+test('a restore can be undone', async () => {
+  const [first] = JSON.parse(await sh('robonet volume snapshots db --json')).snapshots;
+  const before = await exported();
+  const { undo } = JSON.parse(await sh(`robonet volume restore db --snapshot ${first.id} --json`));
+  expect((await exported()).isSupersetOf(before)).toBe(false);
+  await sh(`robonet volume restore db --snapshot ${undo}`);
+  expect((await exported()).isSupersetOf(before)).toBe(true);
+}, 200_000);
+
+test('without btrfs an imported volume is local and pins its service, until it is removed', async () => {
+  await sh('mkdir /tmp/in; echo kept >/tmp/in/file; ln -s file /tmp/in/link; robonet volume import notes/files /tmp/in');
+  await sh('! echo junk | robonet volume import notes/files -');
+  expect(await sh(`robonet service run notes --volume files -- sh -c 'cat files/link && touch files/new && exec sleep 600' 2>&1`)).toContain(
+    'notes is pinned there',
+  );
+  expect(await sh('robonet service logs notes')).toContain('laptop | kept');
+  expect(await sh('! robonet volume remove notes --yes 2>&1')).toContain('robonet service stop notes');
+  await sh('robonet service stop notes; robonet volume remove notes --yes', 'keeper');
+  await eventually('! robonet volume show notes');
+  await expectNobodyQuarantined(lan);
+}, 200_000);
