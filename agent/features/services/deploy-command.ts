@@ -40,9 +40,11 @@ export async function updateService(invocation: Invocation, context: VerbContext
   const { name, spec, previous, revision } = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', context);
   const base = invocation.flag('rollback') ? previous : spec;
   if (base === null) throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, { next: 'Give the new command or options instead.' });
+  // A rollback keeps the volumes, which hold the data.
+  const volumes = spec.volumes === undefined ? base.volumes : { ...base.volumes, ...spec.volumes };
   const kept = invocation
     .texts('unset')
-    .reduce<ServiceSpec>(without, { ...base, replicas: spec.replicas, ...(invocation.flag('restart') ? { generation: revision } : {}) });
+    .reduce<ServiceSpec>(without, { ...base, replicas: spec.replicas, volumes, ...(invocation.flag('restart') ? { generation: revision } : {}) });
   return deploy(invocation, context, withOptions(kept, invocation), revision);
 }
 

@@ -86,7 +86,8 @@ export class Registry {
     return this.edit(name, by, (current) => {
       const spec = this.#parts.records.rollbackOf(current);
       if (spec === null) throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
-      return { ...spec, replicas: current.value.spec.replicas };
+      const { replicas, volumes } = current.value.spec;
+      return { ...spec, replicas, volumes: volumes === undefined ? spec.volumes : { ...spec.volumes, ...volumes } };
     });
   }
 

@@ -28,12 +28,18 @@ export class VolumeLink {
   }
 
   holderOf(name: string, spec: ServiceSpec): ReturnType<Volumes['holderOf']> {
-    return hasVolumes(spec) ? this.#volumes?.holderOf(name) : undefined;
+    return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#volumes?.holderOf(name) : undefined;
   }
 
   /** A string says what the replica waits for. */
   async attach({ name, spec }: Assignment): Promise<AttachedVolumes | string | undefined> {
-    return hasVolumes(spec) ? (await this.#use()).attach(name, spec.volumes ?? {}) : undefined;
+    const current = this.#withCurrentVolumes(name, spec);
+    return hasVolumes(current) ? (await this.#use()).attach(name, current.volumes ?? {}) : undefined;
+  }
+
+  /** An update may have turned a folder into a volume. The version that replaces a failed update still needs that data. */
+  #withCurrentVolumes(name: string, spec: ServiceSpec): ServiceSpec {
+    return { ...spec, volumes: { ...spec.volumes, ...this.#records.definitions.local.get(name)?.value.spec.volumes } };
   }
 
   async #use(): Promise<Volumes> {

@@ -14,9 +14,11 @@ export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
 
 /** Makes this epoch's subvolume from its base. It is made empty only while the service has no replicated volume. */
 export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void> {
-  const { copy, record, service } = set;
+  const { copy, service, self } = set;
   await copy.load();
   await set.retireLives();
+  const { record } = set;
+  if (record.holder !== self || record.waitMs > 0) throw refused(`the volumes of ${service} are changing their holder`, 'Try again.');
   if (copy.lives.includes(record.epoch)) return;
   const hasBase = record.base !== null && copy.snapshots.includes(record.base);
   // Snapshots of this epoch show that the subvolume existed, and had more than its base.

@@ -1,7 +1,10 @@
 /** Creates, copies and archives the folders of volumes, with owners, modes, links, holes and extended attributes. */
 import { dirname, join } from 'node:path';
 import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { TAR_OPTIONS } from './describe.ts';
+import { refused } from './errors.ts';
 
 /** Without systemd a volume is in the service's home, where the service could put a link in its place. */
 const IS_FOLDER = 'folder() { [ -d "$1" ] && [ ! -L "$1" ]; }\n';
@@ -43,7 +46,9 @@ export async function unpackBeside(path: string, input: AsyncIterable<Uint8Array
     await runAsRoot({ script: `${TAR} -xp -f - -C "$1"; cat >/dev/null; sync -f "$1"`, words: [staging], input, confinedTo: staging });
   } catch (error) {
     await deleteFolders([staging]);
-    throw error;
+    throw isFault(error)
+      ? error
+      : refused(`the archive cannot be unpacked: ${messageOf(error)}`, 'Give a folder or an uncompressed tar file, and check the free space.');
   }
   return staging;
 }

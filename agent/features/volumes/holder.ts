@@ -73,8 +73,8 @@ export class Holder {
   /** Leaves a node that drains, shuts down or may no longer run the service. */
   async follow(): Promise<void> {
     const { parts, service, record, fence, self } = this.#set;
-    if (parts.demandOf === undefined || this.activity !== null || record.waitMs > 0) return;
-    const demand = parts.demandOf(service);
+    if ((parts.demandOf === undefined && !fence.isStopping) || this.activity !== null || record.waitMs > 0) return;
+    const demand = parts.demandOf?.(service);
     const { isStopping } = fence;
     const lagOf = (node: string): number => (record.standbys.includes(node) ? this.replicator.statusOf(node).lagMs : Number.MAX_SAFE_INTEGER);
     const others = demand?.candidates.filter((node) => node !== self && canReplicate(parts, node) && (!isStopping || record.standbys.includes(node))) ?? [];
@@ -87,7 +87,7 @@ export class Holder {
       this.#moveFailedAt = sinceBoot();
       throw error;
     } finally {
-      const isIdle = demand?.isRunning !== true && this.#mayHaveFence && isReplicated(record);
+      const isIdle = demand?.isRunning !== true && this.#mayHaveFence && isReplicated(record) && (this.#mayHaveFence = await fence.isActive());
       if (fence.isStopping || isIdle) await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
     }
   }

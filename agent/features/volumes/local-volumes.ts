@@ -9,10 +9,11 @@ import { Copy } from './copy.ts';
 import { notFound, refused } from './errors.ts';
 import { deleteFolders } from './folders.ts';
 import { Holder } from './holder.ts';
+import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { POOL } from './pool.ts';
-import { KEYS, removal, type VolumeSet } from './records.ts';
+import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
 
 interface Sides {
@@ -96,15 +97,18 @@ export class LocalVolumes {
   /** Makes this node the holder, unless the service has one. */
   async create(service: string): Promise<void> {
     const { sets, platform } = this.#parts;
-    if (sets.local.get(service) !== undefined || (await sets.get(service)) !== undefined) return;
+    const holder = platform.members.self().aid;
+    const isTaken = (entry?: Versioned): boolean => entry !== undefined && (entry.value.holder === holder || !isEmpty(entry.value));
+    if (isTaken(sets.local.get(service))) return;
+    const stored = await sets.get(service);
+    if (isTaken(stored)) return;
     await this.deleteRemoved();
     const [earlier] = await this.#foldersOf(service);
     if (earlier !== undefined)
       throw refused(
-        `${earlier} holds volumes of ${service} that this mesh does not know`,
-        'Rename that folder, and bring its contents in with `robonet volume import`.',
+        `${earlier} is from volumes of ${service} that this mesh does not know`,
+        `Rename the folder ${service}.ID in that path, and bring the data in with \`robonet volume import\`.`,
       );
-    const holder = platform.members.self().aid;
     const value: VolumeSet = {
       id: randomBytes(6).toString('hex'),
       epoch: 1,
@@ -117,7 +121,7 @@ export class LocalVolumes {
       volumes: {},
       loss: null,
     };
-    await sets.transact({ checks: [{ kind: 'revision', key: service, equals: 0 }], writes: [{ kind: 'put', key: service, value }] });
+    await sets.transact({ checks: [{ kind: 'revision', key: service, equals: stored?.revision ?? 0 }], writes: [{ kind: 'put', key: service, value }] });
     await sets.get(service);
   }
 
@@ -144,7 +148,7 @@ export class LocalVolumes {
     const { pool } = this.#parts;
     const local = join(pool.folder(), 'local');
     if (pool.exists) await pool.open();
-    const script = 'for path in "$1/$3".* "$2/$3".*; do [ ! -e "$path" ] || echo "$path"; done';
+    const script = 'for path in "$1/$3".*/* "$2/$3".*/live-*/* "$2/$3".*/snapshots/*; do [ ! -e "$path" ] || echo "$path"; done';
     return (await runAsRoot({ script, words: [local, POOL, service] })).split('\n').filter(Boolean);
   }
 

@@ -8,7 +8,7 @@ import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, nameOf, type Parts } from './parts.ts';
-import type { VolumeSet } from './records.ts';
+import { isEmpty, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 
 export class Problems {
@@ -47,7 +47,7 @@ export class Problems {
     const now = parts.platform.clock.now().mono;
     const since = this.#offlineSince.get(service) ?? now;
     this.#offlineSince.delete(service);
-    if (isOnline(parts, record.holder) || parts.demandOf?.(service)?.isRunning !== true) return [];
+    if (isOnline(parts, record.holder) || isEmpty(record) || parts.demandOf?.(service)?.isRunning !== true) return [];
     this.#offlineSince.set(service, since);
     if (now - since < LIMITS.waitingGraceMs) return [];
     const holder = nameOf(parts, record.holder);
@@ -99,7 +99,7 @@ export class Problems {
 /** Volumes that can move block a drain until they have. The others are named as data that stays. */
 export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
-    if (value.holder !== node) return [];
+    if (value.holder !== node || isEmpty(value)) return [];
     const isInUse = parts.demandOf?.(name) !== undefined;
     if (isInUse && canMove(value) && value.standbys.length > 0)
       return [{ kind: 'volume', name, text: `the volumes of ${name} have not moved yet`, blocks: true, next: `Run \`robonet volume show ${name}\`.` }];

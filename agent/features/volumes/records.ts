@@ -37,6 +37,9 @@ export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 
 export const removal = z.object({ service: serviceName, holder: z.string(), volumes: z.array(volumeName) });
 
+/** The first start or import has not succeeded yet, so another node may replace the record. */
+export const isEmpty = ({ volumes }: VolumeSet): boolean => Object.keys(volumes).length === 0;
+
 export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonly string[] {
   return Object.keys(volumes).filter((name) => volumes[name] === kind);
 }

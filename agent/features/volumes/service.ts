@@ -10,7 +10,7 @@ import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { Pool } from './pool.ts';
 import { holdingsOn, Problems } from './problems.ts';
-import { KEYS, volumeSet } from './records.ts';
+import { isEmpty, KEYS, volumeSet } from './records.ts';
 import { Requests } from './requests.ts';
 import { find, listSnapshots, listVolumes } from './views.ts';
 
@@ -71,7 +71,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       holderOf: (service) => {
         const record = parts.sets.local.get(service)?.value;
-        return record && { node: record.holder, canMove: canMove(record) };
+        return record === undefined || isEmpty(record) ? undefined : { node: record.holder, canMove: canMove(record) };
       },
       attach: async (service, volumes) => {
         await local.create(service).catch(ignoreLostQuorum);

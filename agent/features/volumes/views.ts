@@ -3,7 +3,7 @@ import type { SnapshotView, VolumeView } from './contract.ts';
 import { notFound } from './errors.ts';
 import { canMove } from './holder.ts';
 import { canReplicate, isOnline, nameOf, type Parts } from './parts.ts';
-import { type VolumeSet, volumesOfKind } from './records.ts';
+import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, newestOf, parseSnapshot } from './snapshots.ts';
 import { reportOf } from './standby.ts';
 
@@ -16,7 +16,10 @@ export interface Found {
 }
 
 function allOf({ sets }: Parts): readonly Found[] {
-  return sets.local.list('').entries.map(({ key, value, revision }) => ({ service: key, record: value, revision, names: Object.keys(value.volumes) }));
+  return sets.local
+    .list('')
+    .entries.filter(({ value }) => !isEmpty(value))
+    .map(({ key, value, revision }) => ({ service: key, record: value, revision, names: Object.keys(value.volumes) }));
 }
 
 /** `SERVICE/VOLUME`, a service, or a volume's name that only one service has. */

@@ -42,6 +42,10 @@ export class Fence {
     return existsSync(`${this.#file}.stopping`);
   }
 
+  async isActive(): Promise<boolean> {
+    return (await listUnits(this.unit)).length > 0;
+  }
+
   setDeadline(sinceBootMs: number): void {
     writeFileSync(`${this.#file}.new`, `${String(Math.floor(Math.min(sinceBootMs, Number.MAX_SAFE_INTEGER) / 10))}\n`);
     renameSync(`${this.#file}.new`, this.#file);
@@ -49,7 +53,7 @@ export class Fence {
 
   /** `mount` stays mounted until the fence has ended. */
   async start(mount: string): Promise<void> {
-    if ((await listUnits(this.unit)).length > 0) return;
+    if (await this.isActive()) return;
     const script = `${this.#file}.sh`;
     writeFileSync(script, SCRIPT);
     rmSync(`${this.#file}.stopping`, { force: true });
