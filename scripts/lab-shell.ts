@@ -4,7 +4,7 @@
  * mount, link and namespace made inside is gone: the kernel does the cleaning. Exit code and terminal pass through.
  */
 import { spawn } from 'node:child_process';
-import { cloudInitTree, speechTree } from '#test/lan/lab/base-tree.ts';
+import { appsTree, cloudInitTree, speechTree } from '#test/lan/lab/base-tree.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 
 const argv = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
@@ -13,6 +13,6 @@ if (argv.length === 0) {
   process.exitCode = 64;
 } else {
   // The full LAN suite needs this tree, and there is no package mirror inside.
-  if (argv.includes('lan*') && process.getuid?.() === 0) for (const tree of [cloudInitTree, speechTree]) await tree();
+  if (argv.includes('lan*') && process.getuid?.() === 0) for (const tree of [appsTree, cloudInitTree, speechTree]) await tree();
   process.exitCode = await runOuterNamespace(argv, spawn);
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { waitFor } from './lab/wait-for.ts';
+import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
@@ -110,6 +111,22 @@ test('a restore can be undone', async () => {
   await sh(`robonet volume restore db --snapshot ${undo}`);
   expect((await exported()).isSupersetOf(before)).toBe(true);
 }, 200_000);
+
+test("a container's volume follows a drain, and the fence kills the container", async () => {
+  await sh('robonet service stop db; robonet node verify a; robonet node verify b', 'keeper');
+  await lan.host('keeper').writeFile('/tmp/image.tar', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
+  await sh('robonet image push - localhost/tiny:1 </tmp/image.tar', 'keeper');
+  const command = `sh -c 'echo start >>/data/starts; echo "starts: $(wc -l </data/starts)"; exec sleep 600'`;
+  await eventually(`robonet service run app --on a --on b --image localhost/tiny:1 --stop-timeout 1s --volume state:/data -- ${command}`);
+  const { holder } = JSON.parse(await sh('robonet volume show app --json')).volumes[0];
+  await sh(`robonet node drain ${holder}`);
+  await eventually(`robonet service logs app | grep '${other(holder)} .*starts: 2'`);
+  const unit = 'robonet-container-app.main.service';
+  await sh(`systemctl is-active ${unit}; systemctl kill --signal=STOP robonet`, other(holder));
+  await eventually(`! systemctl is-active ${unit} && ! pgrep -fx 'sleep 600'`, other(holder));
+  await sh('systemctl kill --signal=CONT robonet', other(holder));
+  await eventually(`robonet service logs app | grep '${other(holder)} .*starts: 3'`);
+}, 400_000);
 
 test('without btrfs an imported volume is local and pins its service, until it is removed', async () => {
   await sh('mkdir /tmp/in; echo kept >/tmp/in/file; ln -s file /tmp/in/link; robonet volume import notes/files /tmp/in');

@@ -15,8 +15,8 @@ export const volumes: Feature = {
   panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   background: (platform, wake) => {
-    const { store, health, state } = platform;
-    const announce = (): void => platform.announce({ skills: missingSupport() === null ? [REPLICATION_SKILL] : [] });
+    const { store, health, state, workloads } = platform;
+    const announce = (): void => platform.announce({ skills: missingSupport() === null && workloads.refusal() === null ? [REPLICATION_SKILL] : [] });
     const check = (): void => {
       if (store.local.list('sets/', { limit: 1 }).entries.length > 0 || state.file({ name: 'location.json', isCache: true }).isInUse) wake();
     };

@@ -8,7 +8,7 @@ import { refused } from './errors.ts';
 import { takenOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
+import { canReplicate, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { newestOf } from './snapshots.ts';
 
 interface Announced {
@@ -128,7 +128,10 @@ export class Standby {
       const report = await reportOf(parts, node, service);
       return { node, newest: newestOf(report?.snapshots ?? []), ageMs: report?.ageMs ?? null };
     };
-    return chooseSuccessor(record, await Promise.all(record.standbys.filter((node) => demand.candidates.includes(node)).map(copyOn)));
+    return chooseSuccessor(
+      record,
+      await Promise.all(record.standbys.filter((node) => demand.candidates.includes(node) && canReplicate(parts, node)).map(copyOn)),
+    );
   }
 
   #match({ epoch, ageMs }: Announced, now: number): void {
