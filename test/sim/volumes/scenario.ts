@@ -285,7 +285,9 @@ export class VolumeSimulation {
   /** A frozen agent gets it later. Another agent on the same node does not get it. */
   #deliver(node: SimNode, lease: Lease, run: () => void): void {
     this.#after(this.#delay(), () => {
-      if (node.isOn && node.lease === lease) this.#isAwake(node) ? run() : this.#deliver(node, lease, run);
+      if (!node.isOn || node.lease !== lease) return;
+      if (this.#isAwake(node)) run();
+      else this.#deliver(node, lease, run);
     });
   }
 
