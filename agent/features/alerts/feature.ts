@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const alerts: Feature = {
   name: 'alerts',
-  requires: ['approvals', 'metrics', 'secrets', 'status', 'tasks'],
+  requires: ['approvals', 'metrics', 'plugins', 'secrets', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
