@@ -14,6 +14,7 @@ import { forge } from './features/forge/feature.ts';
 import { hardware } from './features/hardware/feature.ts';
 import { identity } from './features/identity/feature.ts';
 import { images } from './features/images/feature.ts';
+import { ingress } from './features/ingress/feature.ts';
 import { kv } from './features/kv/feature.ts';
 import { language } from './features/language/feature.ts';
 import { logs } from './features/logs/feature.ts';
@@ -32,6 +33,7 @@ import { sentinel } from './features/sentinel/feature.ts';
 import { state } from './features/state/feature.ts';
 import { status } from './features/status/feature.ts';
 import { tasks } from './features/tasks/feature.ts';
+import { terminal } from './features/terminal/feature.ts';
 import { ui } from './features/ui/feature.ts';
 import { update } from './features/update/feature.ts';
 import { voice } from './features/voice/feature.ts';
@@ -67,8 +69,10 @@ export const features: readonly Feature[] = [
   drills,
   config,
   volumes,
+  ingress,
   services,
   apply,
+  terminal,
   pools,
   forge,
   files,

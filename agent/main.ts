@@ -2,4 +2,6 @@
 import { runProcess } from '#core/node/command-line/process.ts';
 import { robonetProgram } from '#agent/program.ts';
 
-void runProcess(robonetProgram);
+const binding = process.send === undefined ? undefined : process.env['ROBONET_BIND'];
+if (binding === undefined) void runProcess(robonetProgram);
+else void import('#agent/platform/workloads/ports.ts').then(({ passPort }) => passPort(binding));

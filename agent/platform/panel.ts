@@ -12,12 +12,12 @@ export interface Link {
 /** `time` is Unix milliseconds, shown as "3 min ago". `percent` is 0 to 100, shown as a bar. */
 export type Unit = 'bytes' | 'bytes/s' | 'percent' | 'ms' | 'time' | 'celsius' | 'watts' | 'volts' | 'count';
 
-/** Always rendered as text, never as HTML. A tone draws a status dot. Null is shown as a dash. */
+/** Always rendered as text, never as HTML. A tone draws a status dot. Only an HTTP or HTTPS `url` becomes a link. Null is shown as a dash. */
 export type Cell =
   | string
   | number
   | null
-  | { readonly text: string; readonly tone?: Tone | undefined; readonly link?: Link | undefined; readonly code?: boolean }
+  | { readonly text: string; readonly tone?: Tone | undefined; readonly link?: Link | undefined; readonly url?: string; readonly code?: boolean }
   | { readonly value: number | null; readonly unit: Unit };
 
 /** A text field that is asked for first. Its value is added to the input under `name`. */

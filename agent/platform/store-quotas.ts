@@ -35,6 +35,7 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   sentinel: { reservedBytes: 64 * KIB },
   volumes: { reservedBytes: 48 * KIB },
   images: { reservedBytes: 32 * KIB, next: 'Run `robonet image prune`.' },
+  ingress: { reservedBytes: 32 * KIB },
   s3: { reservedBytes: 32 * KIB },
   forge: { reservedBytes: 32 * KIB },
   drills: { reservedBytes: 32 * KIB },

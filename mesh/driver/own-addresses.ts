@@ -1,19 +1,18 @@
 /** Where this machine can be reached, as told to the other members. */
-import { networkInterfaces } from 'node:os';
-import type { Address } from '#mesh/membership/address-policy.ts';
+import { fixedInterfaces, isContainerInterface } from '#core/node/own-interfaces.ts';
+import { type Address, isLocalAddress } from '#mesh/membership/address-policy.ts';
 
-/** The addresses listened on; for "all of them", those of the machine's interfaces, IPv4 first. */
-export function ownAddresses(listenHosts: readonly string[] | undefined, port: number): readonly Address[] {
+/** The addresses listened on; for a wildcard, those of the interfaces. Peers keep only the first few, so IPv4 and private ones come first. */
+export function ownAddresses(listenHosts: readonly string[] | undefined, port: number, interfaces = fixedInterfaces()): readonly Address[] {
   const explicit = (listenHosts ?? []).filter((host) => host !== '::' && host !== '0.0.0.0');
   if (listenHosts !== undefined && explicit.length === listenHosts.length) return explicit.map((host) => ({ host, port }));
-  const addresses: Address[] = [];
-  for (const infos of Object.values(networkInterfaces())) {
-    for (const info of infos ?? []) {
-      if (info.internal) continue;
-      // Link-local IPv6 addresses mean nothing without the interface they are on.
-      if (info.family === 'IPv6' && info.address.startsWith('fe80')) continue;
-      addresses.push({ host: info.address, port });
-    }
-  }
-  return addresses.sort((a, b) => Number(a.host.includes(':')) - Number(b.host.includes(':')));
+  const rank = (host: string): number => (host.includes(':') ? 2 - Number(isLocalAddress(host)) : 0);
+  return (
+    Object.entries(interfaces)
+      .flatMap(([name, infos]) => (isContainerInterface(name) ? [] : infos))
+      // A link-local IPv6 address means nothing without its interface.
+      .filter(({ internal, address }) => !internal && !address.startsWith('fe80'))
+      .map(({ address }) => ({ host: address, port }))
+      .sort((a, b) => rank(a.host) - rank(b.host))
+  );
 }

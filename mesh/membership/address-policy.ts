@@ -1,5 +1,5 @@
 /**
- * Which addresses may be dialled on hearsay (mDNS): private, unique-local, link-local and loopback
+ * Which addresses may be dialled on hearsay (mDNS): private, VPN, unique-local, link-local and loopback
  * literals. A spoofed hint can therefore never turn a mesh into a weapon against a host on the internet. Addresses that
  * a person typed are not subject to this.
  */
@@ -47,6 +47,12 @@ export function isLocalAddress(host: string): boolean {
   return (first & 0xfe00) === 0xfc00 || (first & 0xffc0) === 0xfe80;
 }
 
+/** Whether an address that a member reports may be dialled. A LAN or VPN can also use a public range, and Yggdrasil uses 200::/7. */
+export function isDialable(host: string, own: readonly Address[]): boolean {
+  const text = literal(host);
+  return isLocalAddress(host) || (text !== undefined && (/^[23][\da-f]{2}:/.test(text) || own.some((address) => linkOf(address.host) === linkOf(text))));
+}
+
 function ipv4(host: string): readonly number[] | undefined {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(host);
   if (match === null) return undefined;
@@ -56,6 +62,8 @@ function ipv4(host: string): readonly number[] | undefined {
 
 function isLocalIpv4(parts: readonly number[]): boolean {
   const [a = 0, b = 0] = parts;
+  // Tailscale, NetBird and Nebula use 100.64.0.0/10.
+  if (a === 100) return b >= 64 && b <= 127;
   return a === 10 || a === 127 || (a === 172 && b >= 16 && b <= 31) || (a === 192 && b === 168) || (a === 169 && b === 254);
 }
 

@@ -4,8 +4,9 @@
  * containers) lacks the interface's folder: then its particulars are null, not guessed.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import type { networkInterfaces } from 'node:os';
 import { basename, join } from 'node:path';
+import { fixedInterfaces } from '#core/node/own-interfaces.ts';
 import type { InterfaceAddress, InterfaceFacts } from '#provisioner/network/interfaces.ts';
 
 const FLAG_UP = 0x1;
@@ -19,7 +20,7 @@ const ARPHRD_PPP = 512;
 
 /** Facts of all interfaces of this network namespace, sorted by name. */
 export function readInterfaceFacts(sysClassNet = '/sys/class/net', procNet = '/proc/net'): readonly InterfaceFacts[] {
-  const addresses = networkInterfaces();
+  const addresses = fixedInterfaces();
   const names = new Set([...interfaceNames(procNet), ...Object.keys(addresses)]);
   return [...names].sort().map((name) => withNamedVlan(factsOf(name, join(sysClassNet, name), procNet, addresses[name] ?? []), names));
 }

@@ -53,6 +53,7 @@ const service = z
     stop_timeout: quantity(parseDuration).pipe(stopTimeoutMs.unwrap()).optional().describe('a duration from 1s to 10m'),
     env_file: z.array(z.string().min(1)).default([]).describe('paths of environment files, relative to this file'),
     memory: quantity(parseBytes).pipe(memoryBytes.unwrap()).optional().describe('a size of at least 4M, such as 256M'),
+    publish: serviceSpec.shape.publish.describe('a map such as {name: wiki}, or {} for the defaults'),
     ...grantSchema.shape,
   })
   .refine((given) => given.command !== undefined || given.image !== undefined, { path: ['command'], error: 'expected a command, or an image' })

@@ -25,12 +25,14 @@ export const commands: readonly CommandGroup[] = [
         arguments: [{ form: '[text...]', text: 'only lines that contain it, in any letter case' }],
         options: [
           ...selection,
+          { flags: '--unit <name>', text: 'read the journal of this systemd unit instead, such as ssh' },
           { flags: '--level <level>', text: 'only this level and more urgent ones', choices: logLevels },
           { flags: '--limit <count>', text: 'how many of the newest lines', parse: parseCount, default: 100 },
           { flags: '-f, --follow', text: 'keep printing new lines', conflicts: ['until'] },
         ],
         examples: [
           ['robonet logs voltage --since 2d', 'search all nodes'],
+          ['robonet logs --unit ssh --on attic-pi', 'a unit of one node'],
           ['robonet logs --follow --level warning', 'until Ctrl-C'],
         ],
         exits: [[EXIT.partlyFailed, 'a node did not answer'], agentSilent],

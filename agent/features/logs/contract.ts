@@ -55,6 +55,10 @@ const step = z.object({
   slowest: z.boolean(),
 });
 
+const unit = z.string().regex(/^\w[\w:.@*\\-]{0,254}$/, { error: 'expected a unit such as ssh or cron.service' });
+const unitQuery = { unit, ...period, ...filter, limit: limit.default(100) };
+const unitLine = line.pick({ at: true, level: true }).extend({ text: z.string() });
+
 export type Line = z.output<typeof line>;
 export type Scan = z.output<typeof scan>;
 export type Step = z.output<typeof step>;
@@ -75,6 +79,14 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({ from: period.from, ...filter, nodes, limit: limit.default(100) }),
       output: z.union([line, z.object({ unreachable: z.string() })]),
+      streams: 'items',
+    },
+    'logs.unit': {
+      summary: "The newest lines of a systemd unit's journal on each node, with that node's times.",
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ ...unitQuery, nodes, follow: z.boolean().default(false) }),
+      output: unitLine.extend({ node: z.string(), isError: z.boolean().describe("`text` says why this node's journal cannot be read") }),
       streams: 'items',
     },
     'logs.timeline': {
@@ -107,6 +119,18 @@ export const contract = {
   },
   streams: {
     'logs.scan': { summary: 'The matching lines that are held here, newest first.', access: 'read', input: scan, output: z.array(line) },
+    'logs.journal': {
+      summary: "The matching lines of a unit's journal on this node, after a cursor.",
+      access: 'work',
+      input: z.object({
+        ...unitQuery,
+        after: z
+          .string()
+          .regex(/^[\w=;]{1,300}$/)
+          .optional(),
+      }),
+      output: unitLine.extend({ cursor: z.string() }),
+    },
     'logs.tail': { summary: 'The new lines of this node that match.', access: 'read', input: z.object(filter), output: line },
   },
   errors,

@@ -1,5 +1,6 @@
 /** `robonet logs` and `robonet timeline`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import type { Api, InputOf } from '#agent/platform/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { logLevels } from '#core/log/log.ts';
@@ -18,7 +19,7 @@ const SHARED_EVENT = /^(MEMBER_|VOTERS_|LEADER_CHANGED|COMMAND_(?!TURN))/;
 const SAME_EVENT_MS = 5 * SECOND;
 const TRUNCATED = 'Older lines also match; narrow the time or raise --limit.';
 
-function format({ at, level, text }: Line, nodes: string, { palette }: Output): string {
+function format({ at, level, text }: Pick<Line, 'at' | 'level' | 'text'>, nodes: string, { palette }: Output): string {
   const paint = level === 'error' ? palette.bad : level === 'warning' ? palette.warn : palette.dim;
   return `${formatLocal(at)}  ${pad(printable(nodes), 12)}  ${paint(pad(level, 7))}  ${printable(text)}`;
 }
@@ -34,6 +35,8 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
   const client = clientFor(invocation);
   const { to, ...selection } = selectionOf(invocation);
   const query = { ...selection, text: invocation.arguments.join(' '), level: logLevels.find((level) => level === invocation.text('level')) };
+  const unit = invocation.text('unit');
+  if (unit !== undefined) return showUnit(invocation, { ...query, to, unit, follow: invocation.flag('follow') }, output, signal);
   if (invocation.flag('follow')) {
     for await (const item of client.stream('logs.follow', query, { signal })) {
       output.document('unreachable' in item ? 'log-unreachable' : 'log-line', item);
@@ -51,6 +54,19 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
   if (found.unreachable.length === 0) return EXIT.ok;
   output.note(`No answer from ${printable(found.unreachable.join(', '))}; only the lines that peers hold were searched.`);
   return EXIT.partlyFailed;
+}
+
+async function showUnit(invocation: Invocation, query: InputOf<Api['logs.unit']>, output: Output, signal: AbortSignal): Promise<ExitCode> {
+  let [isEmpty, isComplete] = [true, true];
+  for await (const line of clientFor(invocation).stream('logs.unit', query, { signal })) {
+    output.document('unit-line', line);
+    if (line.isError) output.complain(printable(`no journal from ${line.node}: ${line.text}`));
+    else output.line(format(line, line.node, output));
+    [isEmpty, isComplete] = [false, isComplete && !line.isError];
+    await output.drained(signal);
+  }
+  if (isEmpty) output.note('No lines match. `systemctl list-units` on a node shows its units.');
+  return isComplete ? EXIT.ok : EXIT.partlyFailed;
 }
 
 export async function showTimeline(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {

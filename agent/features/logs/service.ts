@@ -52,6 +52,9 @@ export function start(platform: Platform): Service<'logs'> {
       async *'logs.follow'({ nodes, ...query }, { signal }) {
         yield* (await import('./follow.ts')).follow(platform, { ...query, aids: aidsOf(nodes), eventsOnly: false }, signal);
       },
+      async *'logs.unit'(query, { principal, signal }) {
+        yield* (await import('./journal.ts')).readUnit(platform.as(principal), query, signal);
+      },
       'logs.timeline': async ({ nodes, ...query }, { signal }) => {
         const scan = { ...query, aids: aidsOf(nodes), eventsOnly: true, text: '', level: 'info' } as const;
         const { aheadMs, ...found } = await (await import('./gather.ts')).gather(platform, scan, signal);
@@ -71,6 +74,9 @@ export function start(platform: Platform): Service<'logs'> {
     },
     streams: {
       'logs.scan': (scan) => store.scan({ ...scan, aids: [...scan.aids] }),
+      async *'logs.journal'(query) {
+        yield* await (await import('./journal.ts')).readJournal(platform, query);
+      },
       async *'logs.tail'(filter, { signal }) {
         const queue = new PassThrough({ objectMode: true });
         const follower = (line: Line): void => {

@@ -7,6 +7,7 @@ import { commands } from './commands.ts';
 export const secrets: Feature = {
   name: 'secrets',
   requires: ['approvals'],
+  exports: ['envelope.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -2,6 +2,7 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
+import { publishOptions } from '#agent/features/ingress/publish-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -32,6 +33,7 @@ const specOptions: readonly OptionSpec[] = [
     repeatable: true,
   },
   { flags: '--memory <size>', text: "memory limit (a new service: half of the node's)", parse: parseBytes },
+  ...publishOptions,
   { flags: '--detach', text: 'do not wait until the replicas are healthy' },
   dryRunOption,
   ...grantOptions,
@@ -93,12 +95,13 @@ const verbs: readonly VerbSpec[] = [
       { flags: '--restart', text: 'restart the replicas, for example after replacing the program or a secret' },
       { flags: '--rollback', text: 'return to the last version that was healthy' },
       { flags: '--adopt', text: 'become its author, so that it runs with your rights' },
-      { flags: '--unset <field>', text: 'remove an option such as port, health-cmd or grant, or a variable by its name (repeatable)', repeatable: true },
+      { flags: '--unset <field>', text: 'remove an option such as port, publish or grant, or a variable by its name (repeatable)', repeatable: true },
       ...specOptions,
     ],
     examples: [
       ['robonet service update web -- busybox httpd -f -p 8080 -h /srv/www-2', 'a new command'],
       ['robonet service update web --replicas 3', 'scale without restarting'],
+      ['robonet service update web --publish', 'reach it at http://web.local'],
       ['robonet service update web --rollback', 'undo the last update'],
     ],
     exits: [...deployExits, unknown],

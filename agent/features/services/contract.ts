@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { imagesInUseMethod } from '#agent/features/images/contract.ts';
 import { CONTAINER_STATES } from '#agent/platform/containers.ts';
+import { publishSpec } from '#agent/features/ingress/publish-spec.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
@@ -51,6 +52,7 @@ export const serviceSpec = z.strictObject({
     .optional(),
   grant: grantSchema.optional(),
   volumes: volumesSpec.optional(),
+  publish: publishSpec.optional().describe('its name on the network; changing it restarts nothing'),
   generation: z.int().min(0).optional().describe('change it to restart the replicas'),
 });
 export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;
@@ -86,7 +88,8 @@ export const serviceView = z.strictObject({
   spec: serviceSpec,
   previous: serviceSpec.nullable().describe('what `--rollback` returns to'),
   revision: z.int(),
-  version: z.string().describe('digest of everything in `spec` but the number of replicas'),
+  version: z.string().describe('digest of everything in `spec` but `replicas` and `publish`'),
+  links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
   state: z.enum(['healthy', 'starting', 'updating', 'degraded']),
   replicas: z.array(replicaStatus.extend({ node: z.string(), aid: z.string() })),
   unplaced: z.string().nullable().describe('why some replicas have no node'),

@@ -4,6 +4,7 @@ import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { pullImages } from '#agent/features/images/pull-progress.ts';
+import { publishOf } from '#agent/features/ingress/publish-options.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -28,6 +29,7 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
   ['memory', { memoryBytes: undefined }],
   ['grant', { grant: undefined }],
   ['volume', { volumes: undefined }],
+  ['publish', { publish: undefined }],
 ]);
 
 export async function runService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -44,7 +46,13 @@ export async function updateService(invocation: Invocation, context: VerbContext
   const volumes = spec.volumes === undefined ? base.volumes : { ...base.volumes, ...spec.volumes };
   const kept = invocation
     .texts('unset')
-    .reduce<ServiceSpec>(without, { ...base, replicas: spec.replicas, volumes, ...(invocation.flag('restart') ? { generation: revision } : {}) });
+    .reduce<ServiceSpec>(without, {
+      ...base,
+      replicas: spec.replicas,
+      volumes,
+      publish: spec.publish,
+      ...(invocation.flag('restart') ? { generation: revision } : {}),
+    });
   return deploy(invocation, context, withOptions(kept, invocation), revision);
 }
 
@@ -91,6 +99,7 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
     stopTimeoutMs: invocation.number('stopTimeout') ?? base.stopTimeoutMs,
     memoryBytes: invocation.number('memory') ?? base.memoryBytes,
     volumes: withVolumes(base.volumes, invocation.texts('volume').map(parseVolume)),
+    publish: publishOf(base.publish, invocation),
     grant: grant === undefined ? base.grant : { ...base.grant, ...grant },
     ...containerOptions(base, invocation),
   };

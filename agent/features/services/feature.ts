@@ -5,7 +5,7 @@ import { commands } from './commands.ts';
 
 export const services: Feature = {
   name: 'services',
-  requires: ['approvals', 'secrets', 'images', 'volumes', 'status'],
+  requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'status'],
   exports: ['containers.ts', 'env-file.ts', 'limits.ts', 'rollout-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),

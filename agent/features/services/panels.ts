@@ -35,16 +35,21 @@ export const panels: readonly Panel[] = [
             `${healthy} of ${spec.replicas}`,
             nodes || null,
             spec.port ?? null,
+            linkCell(service.links?.[0]),
             ...usageCells(replicas),
           ],
           actions: [stop(service)],
         };
       });
       const empty = 'No services yet. See `robonet service run --help`.';
-      return [{ kind: 'table', title: 'All services', columns: ['Service', 'State', 'Healthy', 'Nodes', 'Port', 'CPU', 'Memory'], rows, empty }];
+      return [{ kind: 'table', title: 'All services', columns: ['Service', 'State', 'Healthy', 'Nodes', 'Port', 'Link', 'CPU', 'Memory'], rows, empty }];
     },
   },
 ];
+
+function linkCell(link: string | undefined): Cell {
+  return link === undefined ? null : { text: link, url: link };
+}
 
 async function servicePage(api: ApiCaller, service: ServiceView): Promise<readonly Block[]> {
   const { name, state, spec, replicas, unplaced, stalled = null, author = null, leftBehind = [] } = service;
@@ -56,6 +61,7 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       entries: [
         ['State', stateCell(state)],
         ['Command', { text: describeProgram(spec), code: true }],
+        ...(service.links ?? []).map((link): [string, Cell] => ['Link', linkCell(link)]),
         ['Needs', spec.needs || null],
         ['Not placed', unplaced],
         ['Stalled', stalled],

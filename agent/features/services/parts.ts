@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Nodes } from './nodes.ts';
 import type { Permissions } from './permissions.ts';
+import type { Publisher } from './publisher.ts';
 import type { Records } from './records.ts';
 import type { VolumeLink } from './volume-link.ts';
 
@@ -11,4 +12,5 @@ export interface Parts {
   readonly nodes: Nodes;
   readonly permissions: Permissions;
   readonly volumes: VolumeLink;
+  readonly publisher: Publisher;
 }

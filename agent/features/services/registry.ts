@@ -53,6 +53,7 @@ export class Registry {
     if (hasVolumes(spec) && spec.replicas > 1)
       throw refused('a volume has one writer, so its service has one replica', 'Leave out --replicas; standbys keep the copies.');
     if (isNewVersion) this.#check(name, spec);
+    await this.#parts.publisher.check(name, spec);
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, spec);
 
     const author = platform.authority.sign(by, subjectOf(name, spec));
@@ -86,8 +87,8 @@ export class Registry {
     return this.edit(name, by, (current) => {
       const spec = this.#parts.records.rollbackOf(current);
       if (spec === null) throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
-      const { replicas, volumes } = current.value.spec;
-      return { ...spec, replicas, volumes: volumes === undefined ? spec.volumes : { ...spec.volumes, ...volumes } };
+      const { replicas, volumes, publish } = current.value.spec;
+      return { ...spec, replicas, publish, volumes: volumes === undefined ? spec.volumes : { ...spec.volumes, ...volumes } };
     });
   }
 

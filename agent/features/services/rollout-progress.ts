@@ -22,6 +22,7 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
       `${view.name}: ${String(healthy.length)} of ${String(view.spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
     ),
   );
+  for (const link of view.links ?? []) output.line(printable(`  ${link}`));
   for (const { node, path } of view.leftBehind ?? []) output.complain(printable(`${view.name} has left data in ${path} on ${node}.`));
   const failing = isUnderWay ? [] : view.replicas.filter(({ state }) => state === 'failing');
   for (const { node, detail } of failing) output.complain(printable(`${view.name} is failing on ${node}: ${detail ?? ''}`));

@@ -23,6 +23,7 @@ export async function listServices(invocation: Invocation, { output, signal }: V
   if (services.length === 0) output.note('No services. Start one with `robonet service run NAME -- COMMAND`.');
   else output.line(...renderTable(COLUMNS, services.flatMap(rowsOf), output.palette.dim));
   for (const service of services) {
+    if (service.links?.[0] !== undefined) output.line(printable(`${service.name} is at ${service.links.join(', ')}`));
     if (service.stalled != null) output.line(printable(`${service.name} is stalled: ${service.stalled}`));
     for (const { node, path } of service.leftBehind ?? []) output.line(printable(`${service.name} has left data in ${path} on ${node}`));
   }

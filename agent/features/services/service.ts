@@ -16,6 +16,7 @@ import { Nodes } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { Permissions } from './permissions.ts';
 import { Problems } from './problems.ts';
+import { Publisher } from './publisher.ts';
 import { Records } from './records.ts';
 import { Registry } from './registry.ts';
 import { Scheduler } from './scheduler.ts';
@@ -29,8 +30,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const records = new Records(store);
   const volumes = new VolumeLink(platform, records);
   const nodes = new Nodes(platform, records, secrets, volumes);
-  const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records), volumes };
-  const supervisor = supervisorOf(platform);
+  const publisher = new Publisher(platform, records, nodes, secrets);
+  const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records), volumes, publisher };
+  const supervisor = supervisorOf(platform, publisher);
   const registry = new Registry(parts);
   const scheduler = new Scheduler(parts);
   const problems = new Problems(parts);
@@ -43,6 +45,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   }, platform.signal);
   const onChange = (): void => {
     scheduling.wake();
+    publisher.sync();
     local.sync();
   };
   volumes.serve((name) => nodes.demandOf(name), onChange);

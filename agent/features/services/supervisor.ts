@@ -4,6 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { AttachedVolumes, CommandResult, OutputLine, ProcessState as WorkloadState, ServiceWorkload, Workloads } from '#agent/platform/workloads.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { prepareGroup } from './local-containers.ts';
+import type { Publisher } from './publisher.ts';
 import type { Assignment } from './records.ts';
 
 export type ProcessState = WorkloadState;
@@ -17,13 +18,14 @@ export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start'
   exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
 
-export function supervisorOf(platform: Platform): Supervisor {
+export function supervisorOf(platform: Platform, publisher: Publisher): Supervisor {
   const { services } = platform.workloads;
   const groups = new WeakMap<Assignment, ContainerGroup>();
   return {
     ...services,
     prepare: async (assignment) => void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
-    start: (assignment, secrets, volumes) => services.start({ ...workloadOf(assignment, secrets), volumes, group: groups.get(assignment) }),
+    start: (assignment, secrets, volumes) => services.start({ ...workloadOf(assignment, secrets), volumes, group: groups.get(assignment), hosts: publisher.hosts() }),
+    stop: (name) => publisher.drain(name).then(() => services.stop(name)),
     exec: (assignment, secrets, command, timeoutMs) => services.exec(workloadOf(assignment, secrets), command, timeoutMs),
   };
 }

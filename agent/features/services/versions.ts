@@ -37,10 +37,10 @@ function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly str
   );
 }
 
-/** Scaling keeps the version, and so restarts nothing. */
+/** Scaling and publishing keep the version, and so restart nothing. */
 export function versionOf(spec: ServiceSpec): string {
   return createHash('sha256')
-    .update(canonical({ ...spec, replicas: undefined }))
+    .update(canonical({ ...spec, replicas: undefined, publish: undefined }))
     .digest('hex')
     .slice(0, 32);
 }

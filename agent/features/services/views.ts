@@ -63,6 +63,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     previous: previous && nodes.withNames(previous),
     revision,
     version,
+    links: parts.publisher.linksOf(name, spec),
     replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
     unplaced: usable.length < spec.replicas ? await nodes.whyNone(others, name, spec, reports) : null,
     stalled,

@@ -4,6 +4,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusAnswer } from './contract.ts';
+import { pairFindings, unreachedOf } from './doctor/pairs.ts';
 import { HealthChecks } from './health-checks.ts';
 import { ownProblems } from './health/problems.ts';
 import { fitted, type HealthReport } from './health/report.ts';
@@ -41,6 +42,7 @@ export function start(platform: Platform): Service<'status'> {
       uptimeMs: mono - startedAt,
       meshUptimeMs: checks.meshUptimeMs,
       previousRun: run.previous,
+      unreached: unreachedOf(platform.members.list()),
     };
   };
   const checks: HealthChecks = new HealthChecks(platform, ownReport);
@@ -93,7 +95,9 @@ export function start(platform: Platform): Service<'status'> {
       doctor: async ({ peers }) => {
         const { kind, reason } = platform.binding();
         const hardware = await platform.use('hardware').catch(() => undefined); // the verdict reports it
-        return (await import('./doctor/doctor.ts')).runDoctor({
+        const report = await (
+          await import('./doctor/doctor.ts')
+        ).runDoctor({
           selfName: settings.name,
           discovery: discovery?.presence.discovery,
           discoveryEnabled: settings.discovery,
@@ -106,6 +110,7 @@ export function start(platform: Platform): Service<'status'> {
           board: hardware && { facts: hardware.facts, runDirectory: platform.runDirectory },
           binding: `identity ${node.status().self.fingerprint}, binding ${kind} (${reason}); profile: ${hardware?.watch.profileReason ?? 'unknown'}`,
         });
+        return { ...report, findings: [...report.findings, ...pairFindings(platform.members.list(), checks.current(VALID_MS))] };
       },
     },
     stop: () => run.stop(),

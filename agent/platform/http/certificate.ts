@@ -1,5 +1,5 @@
-/** Self-signed TLS certificates. Node parses X.509 but cannot write it. */
-import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
+/** Makes TLS certificates. Node parses X.509 but cannot write it. */
+import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
@@ -10,6 +10,7 @@ import { HTTP_LIMITS } from './limits.ts';
 
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 const COMMON_NAME = '2.5.4.3';
+const AUTHORITY_MS = 3_650 * DAY;
 
 /**
  * The certificate and key in `file`, as one PEM text. Clients pin it, so it is replaced only when it has expired, is damaged
@@ -18,7 +19,8 @@ const COMMON_NAME = '2.5.4.3';
 export function selfSignedCertificate(file: string, required: readonly string[], optional: readonly string[], now = Date.now()): string {
   const stored = Buffer.from(readWholeFile(file, HTTP_LIMITS.pemBytesMax) ?? []).toString();
   if (isUsable(stored, required, now)) return stored;
-  const created = create([...new Set([...required, ...optional])], now);
+  const { cert, key } = create(now, HTTP_LIMITS.certificateMs, serverExtensions([...new Set([...required, ...optional])]));
+  const created = cert + key;
   ensureDirectory(dirname(file));
   replaceFile(file, Buffer.from(created));
   return created;
@@ -33,33 +35,74 @@ function isUsable(pem: string, names: readonly string[], now: number): boolean {
   }
 }
 
-function create(names: readonly string[], now: number): string {
+interface Pair {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** A certificate authority that can vouch only for these host names and their subdomains. */
+export function constrainedAuthority(hosts: readonly string[], now = Date.now()): Pair {
+  const subtrees = (names: readonly Partial<x509.GeneralName>[]): x509.GeneralSubtrees =>
+    new x509.GeneralSubtrees(names.map((name) => new x509.GeneralSubtree({ base: new x509.GeneralName(name) })));
+  const permittedSubtrees = subtrees(hosts.map((dNSName) => ({ dNSName })));
+  const excludedSubtrees = subtrees([{ iPAddress: '0.0.0.0/0' }, { iPAddress: '::/0' }]);
+  return create(now, AUTHORITY_MS, [
+    extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true, pathLenConstraint: 0 }), true),
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign), true),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
+    extension(x509.id_ce_nameConstraints, new x509.NameConstraints({ permittedSubtrees, excludedSubtrees }), true),
+  ]);
+}
+
+/** `authority` is the certificate and key of `constrainedAuthority`, as one PEM text. */
+export function issueCertificate(authority: string, hosts: readonly string[], now: number): Pair {
+  return create(now, HTTP_LIMITS.certificateMs, serverExtensions(hosts), authority);
+}
+
+function serverExtensions(names: readonly string[]): x509.Extension[] {
+  const alternatives = names.map((name) => new x509.GeneralName(isIP(name) === 0 ? { dNSName: name } : { iPAddress: name }));
+  return [
+    extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(alternatives)),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
+    extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: false })),
+  ];
+}
+
+function create(now: number, validMs: number, extensions: readonly x509.Extension[], authority?: string): Pair {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const serial = Uint8Array.of(0x40, ...randomBytes(15));
   // A unique subject lets one CA file hold the certificates of several nodes.
   const value = new x509.AttributeValue({ utf8String: `roboNet ${Buffer.from(serial).toString('hex', 1, 7)}` });
   const subject = new x509.Name([new x509.RelativeDistinguishedName([new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })])]);
   const signature = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
-  const alternatives = names.map((name) => new x509.GeneralName(isIP(name) === 0 ? { dNSName: name } : { iPAddress: name }));
+  const signer = authority === undefined ? undefined : new X509Certificate(authority);
+  const idOf = (key: KeyObject): Buffer =>
+    createHash('sha256')
+      .update(key.export({ type: 'spki', format: 'der' }))
+      .digest()
+      .subarray(0, 20);
+  const keyId =
+    signer === undefined
+      ? extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(Uint8Array.from(idOf(publicKey))))
+      : extension(
+          x509.id_ce_authorityKeyIdentifier,
+          new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(Uint8Array.from(idOf(signer.publicKey))) }),
+        );
   const tbsCertificate = new x509.TBSCertificate({
     version: x509.Version.v3,
     serialNumber: serial.buffer,
     signature,
-    issuer: subject,
+    issuer: signer === undefined ? subject : AsnConvert.parse(signer.raw, x509.Certificate).tbsCertificate.subject,
     subject,
-    validity: new x509.Validity({ notBefore: new Date(now - DAY), notAfter: new Date(now + HTTP_LIMITS.certificateMs) }),
+    validity: new x509.Validity({ notBefore: new Date(now - DAY), notAfter: new Date(now + validMs) }),
     subjectPublicKeyInfo: AsnConvert.parse(publicKey.export({ type: 'spki', format: 'der' }), x509.SubjectPublicKeyInfo),
-    extensions: new x509.Extensions([
-      extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(alternatives)),
-      extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
-      extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: false })),
-    ]),
+    extensions: new x509.Extensions([...extensions, keyId]),
   });
-  const signatureValue = Uint8Array.from(sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), privateKey)).buffer;
+  const signatureValue = Uint8Array.from(sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), authority ?? privateKey)).buffer;
   const der = AsnConvert.serialize(new x509.Certificate({ tbsCertificate, signatureAlgorithm: signature, signatureValue }));
-  return new X509Certificate(new Uint8Array(der)).toString() + privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return { cert: new X509Certificate(new Uint8Array(der)).toString(), key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
 }
 
-function extension(extnID: string, value: unknown): x509.Extension {
-  return new x509.Extension({ extnID, extnValue: new OctetString(AsnConvert.serialize(value)) });
+function extension(extnID: string, value: unknown, critical = false): x509.Extension {
+  return new x509.Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }

@@ -4,7 +4,7 @@ import { assert } from '#core/errors/assert.ts';
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Aid, type AidText, aidText } from '#mesh/hcth/identity-text.ts';
-import { isLocalAddress } from '#mesh/membership/address-policy.ts';
+import { isDialable } from '#mesh/membership/address-policy.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
@@ -134,7 +134,7 @@ export class GossipRouter {
 
   #onAddresses(from: Peer, about: AidText, body: Uint8Array): void {
     if (about === this.#node.self.text) return;
-    const addresses = (decodeAddresses(body) ?? []).filter((address) => isLocalAddress(address.host));
+    const addresses = (decodeAddresses(body) ?? []).filter((address) => isDialable(address.host, this.#node.addresses));
     if (addresses.length === 0) return;
     const news = this.#deps.members.noteAddresses(about, addresses);
     // Only the owner's own word is passed on, and once: news travels one hop, links are direct.

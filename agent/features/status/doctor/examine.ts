@@ -110,10 +110,11 @@ function problems({ verdict, status }: Examination): readonly Finding[] {
   return unknown === null ? found : [...found, finding('problem', 'other nodes', 'notice', unknown)];
 }
 
-function interfaces({ verdicts }: Examination): readonly Finding[] {
+function interfaces({ verdicts, status }: Examination): readonly Finding[] {
   if (verdicts === null) return [];
   const rows = verdicts.map((verdict) => finding('interface', verdict.name, 'ok', verdict.text));
-  if (verdicts.some((verdict) => verdict.used)) return rows;
+  // A node may reach the others only through a VPN.
+  if (verdicts.some((verdict) => verdict.used) || status?.nodes.some(({ self, link }) => !self && link === 'open') === true) return rows;
   const text = 'no usable interface is on a LAN, so no other node can be discovered or reached';
   return [
     ...rows,

@@ -4,7 +4,7 @@ export type FindingLevel = 'ok' | 'notice' | 'warning' | 'critical';
 
 /** The answer to one question. */
 export interface Finding {
-  /** Stable name of the question: `interface`, `multicast-out`, `multicast-in`, `multicast-peer`, `unicast`, `clock`, `version`, `identity`, `disk`, `mesh`, `timing`, `commands`, `plugins`, `condition`, `problem`. */
+  /** Stable name of the question: `interface`, `multicast-out`, `multicast-in`, `multicast-peer`, `unicast`, `pair`, `clock`, `version`, `identity`, `disk`, `mesh`, `timing`, `commands`, `plugins`, `condition`, `problem`. */
   readonly check: string;
   /** What it is about: an interface, a peer's name or address, a path. */
   readonly subject: string;

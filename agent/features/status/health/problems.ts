@@ -23,7 +23,8 @@ export function meshProblems(status: StatusView): readonly Problem[] {
 
 function stateProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
   const problems: Problem[] = [];
-  if (interfacesUsed === 0)
+  // A node may reach the others only through a VPN.
+  if (interfacesUsed === 0 && !status.nodes.some(({ self, link }) => !self && link === 'open'))
     problems.push(problem('NO_INTERFACE', 'critical', 'no usable LAN interface', 'Run `robonet doctor` to see why each interface was skipped.'));
   if (status.mesh?.upgradeRequired != null)
     problems.push(problem('UPGRADE_REQUIRED', 'critical', `upgrade required: ${status.mesh.upgradeRequired}`, 'Run `sudo robonet update` on this node.'));

@@ -23,6 +23,8 @@ export const healthReport = z.object({
   uptimeMs: z.number(),
   /** How long some node that stays on has been running without a gap, as far as this one knows. */
   meshUptimeMs: z.number(),
+  /** Members to which it has no working link. */
+  unreached: z.array(z.string().max(80)).max(16).optional(),
   /** How the agent's previous run as a member ended. After a power cut or crash, `at` is the time of its last write. */
   previousRun: z.object({ isClean: z.boolean(), at: z.number() }).nullable(),
 });

@@ -8,7 +8,15 @@ export function CellView({ cell }: { cell: Cell | undefined }): JSX.Element {
   if (cell == null || typeof cell !== 'object') return <span class={cell == null ? 'none' : undefined}>{text}</span>;
   if ('text' in cell) {
     const content = cell.code ? <code>{text}</code> : text;
-    const linked = cell.link ? <a href={hrefOf(cell.link)}>{content}</a> : content;
+    const outside =
+      cell.url !== undefined && /^https?:\/\//.test(cell.url) ? (
+        <a href={cell.url} target="_blank" rel="noreferrer">
+          {content}
+        </a>
+      ) : (
+        content
+      );
+    const linked = cell.link ? <a href={hrefOf(cell.link)}>{content}</a> : outside;
     return <span class={cell.tone && `status ${cell.tone}`}>{linked}</span>;
   }
   const { value, unit } = cell;

@@ -1,0 +1,32 @@
+/** Connects this process's terminal to one that an API method runs with `platform/workloads/terminal.ts`. */
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import type { TerminalInput, TerminalOutput, TerminalSize } from '#agent/platform/workloads/terminal.ts';
+
+type Open = (size: TerminalSize, body: AsyncIterable<Uint8Array>) => AsyncIterable<TerminalOutput>;
+
+/** Resolves with the remote exit code. The terminal turns raw with the first output, so Ctrl-C works until then. */
+export async function attachTerminal(open: Open): Promise<number> {
+  const { stdin, stdout } = process;
+  const size = (): TerminalSize => ({ rows: stdout.rows || 24, columns: stdout.columns || 80 });
+  const body = new PassThrough();
+  const send = (input: TerminalInput): boolean => body.write(`${JSON.stringify(input)}\n`);
+  const onKeys = (bytes: Buffer): void => void (send({ data: bytes.toString('base64') }) || stdin.pause());
+  const onResize = (): void => void (body.writable && send(size()));
+  body.on('drain', () => stdin.resume());
+  stdin.on('data', onKeys).once('end', () => body.end());
+  stdout.on('resize', onResize);
+  try {
+    for await (const item of open(size(), body)) {
+      if ('code' in item) return item.code;
+      if (stdin.isTTY && !stdin.isRaw) stdin.setRawMode(true);
+      if (!stdout.write(Buffer.from(item.data, 'base64'))) await once(stdout, 'drain');
+    }
+    return 255;
+  } finally {
+    if (stdin.isTTY) stdin.setRawMode(false);
+    stdin.off('data', onKeys).pause();
+    stdout.off('resize', onResize);
+    body.end();
+  }
+}

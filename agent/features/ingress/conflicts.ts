@@ -1,0 +1,102 @@
+/** Refuses a name, port or address that is taken, and names its holder. */
+import type { OutputOf, ParsedInputOf, Rpc } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { openPort } from '#agent/platform/workloads/ports.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { checkAddress, programOn } from './address-scripts.ts';
+import type { Directory } from './directory.ts';
+import { errors } from './errors.ts';
+import { DNS_PORT, type Gateway, HTTP_PORT, HTTPS_PORT } from './gateway.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { holderOf, overlapOf, type Publication } from './publication.ts';
+
+const PROBED_NODES_MAX = 16;
+
+const refused = (text: string): Fault => new Fault(errors['RN-INGRESS-001'], text);
+
+export async function checkPublication({ members, rpc, streams }: Platform, directory: Directory, wanted: Publication): Promise<void> {
+  const all = directory.publications();
+  const before = all.find(({ service, name }) => service === wanted.service && (service !== null || name === wanted.name));
+  const others = all.filter((each) => each !== before);
+  if (others.length >= LIMITS.namesMax) throw refused(`a mesh has at most ${String(LIMITS.namesMax)} names`);
+  for (const other of others) {
+    const overlap = overlapOf(wanted, other);
+    if (overlap !== undefined) throw refused(`${overlap} is taken by ${holderOf(other)}`);
+  }
+  const namesake = members.list().find(({ name, liveness }) => name.toLowerCase() === wanted.name && liveness !== 'left');
+  if (namesake !== undefined && before?.name !== wanted.name)
+    throw refused(`${wanted.name}.local is taken by the node ${namesake.name}; choose another with --name`);
+  const web = wanted.ports.find(({ port, protocol }) => protocol === 'tcp' && [HTTP_PORT, HTTPS_PORT].includes(port));
+  if (web !== undefined) throw refused(`port ${String(web.port)}/tcp is taken by the HTTP proxy; use --publish for a web server`);
+
+  const input = {
+    service: wanted.service,
+    name: before?.name === wanted.name ? undefined : wanted.name,
+    ports: wanted.ports.filter((each) => before?.ports.some(({ port, protocol }) => port === each.port && protocol === each.protocol) !== true),
+    hasHttp: wanted.hasHttp && before?.hasHttp !== true,
+    address: before?.address === wanted.address ? undefined : wanted.address,
+  };
+  if (input.name === undefined && input.address === undefined && input.ports.length === 0 && !input.hasHttp) return;
+  const asked = members
+    .online()
+    .filter(({ aid, self }) => (self || streams.isSupportedBy(aid)) && (wanted.service !== null || wanted.backends.some(({ node }) => node === aid)));
+  const answers = await Promise.all(
+    asked.slice(0, PROBED_NODES_MAX).map(async ({ aid, name }) => {
+      // A node that cannot answer reports its conflicts later, as problems.
+      const answer = await rpc
+        .call(aid, 'ingress.probe', input, { timeoutMs: 8_000 })
+        .catch((error: unknown) => (isFault(error) ? null : Promise.reject(error)));
+      return answer === null ? [] : [{ node: name, ...answer }];
+    }),
+  ).then((lists) => lists.flat());
+  if (answers.length === 0) throw refused(`no node can answer for ${wanted.name}.local: they are offline, run an older version, or have ingress.proxy off`);
+  const taken = answers.find((answer) => answer.taken !== null)?.taken;
+  if (taken != null) throw refused(taken);
+  for (const field of ['noHttp', 'noAddress'] as const)
+    if (answers.every((answer) => answer[field] !== null)) throw refused(answers.map((answer) => `${answer.node}: ${answer[field] ?? ''}`).join('; '));
+}
+
+export async function probeHere(
+  platform: Platform,
+  { occupied }: Directory,
+  gateway: Gateway,
+  { name, ports, hasHttp, address, service }: ParsedInputOf<Rpc['ingress.probe']>,
+): Promise<OutputOf<Rpc['ingress.probe']>> {
+  const self = platform.members.self();
+  if (service !== null && !gateway.isProxy() && self.capabilities?.sleeps !== true) return null;
+  gateway.networks.refresh();
+  const { lans, addresses } = gateway.networks;
+  const portHolder = async (port: number, protocol: 'tcp' | 'udp'): Promise<string | null> => {
+    const takenBy = (holder: string): string => `port ${String(port)}/${protocol} is taken by ${holder} on ${self.name}`;
+    const occupant = occupied.find((each) => each.port === port && each.protocol === protocol)?.service;
+    if (occupant !== undefined) return occupant === service ? null : takenBy(`service ${occupant}`);
+    if (port === DNS_PORT && gateway.servesDns) return takenBy('the setting ingress.dns');
+    if (gateway.listeners.has(port, protocol)) return null;
+    try {
+      (await openPort({ protocol, port, host: port === DNS_PORT ? lans[0]?.address : undefined })).close();
+      return null;
+    } catch (error) {
+      const program = await programOn(platform, port, protocol).catch(() => undefined); // the first error says enough
+      return program === undefined ? `${messageOf(error)} on ${self.name}` : takenBy(program);
+    }
+  };
+  let noAddress = address === undefined ? null : (gateway.addressObstacle(address) ?? null);
+  const addressHolder = async (): Promise<string | null> => {
+    if (addresses.some((own) => own.address === address)) return `${address ?? ''} is taken by the node ${self.name}`;
+    const device = lans.find((lan) => address !== undefined && lan.contains(address))?.device;
+    if (address === undefined || device === undefined) return null;
+    return checkAddress(platform, address, device).catch((error: unknown) => ((noAddress = messageOf(error)), null));
+  };
+  const nameHolder = async (): Promise<string | null> => {
+    const holder = name === undefined ? undefined : await gateway.names.probe(lans, `${name}.local`);
+    return holder === undefined ? null : `${name ?? ''}.local is taken by the device at ${holder}; choose another with --name`;
+  };
+  const [noHttp, ...holders] = await Promise.all([
+    hasHttp ? portHolder(HTTP_PORT, 'tcp') : null,
+    addressHolder(),
+    nameHolder(),
+    ...ports.map(({ port, protocol }) => portHolder(port, protocol)),
+  ]);
+  return { taken: holders.find((holder) => holder !== null) ?? null, noHttp, noAddress };
+}

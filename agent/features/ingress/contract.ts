@@ -1,0 +1,110 @@
+/** What the ingress feature offers to clients and other features. */
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { errors } from './errors.ts';
+import type { OccupiedPort, Publication } from './publication.ts';
+import { publishedName, publishSpec } from './publish-spec.ts';
+
+const port = z.int().min(1).max(65_535);
+const dryRun = z.boolean().default(false);
+
+export const nameView = z.strictObject({
+  name: z.string(),
+  service: z.string().nullable().describe('null for a name from `name add`'),
+  hosts: z.array(z.string()),
+  links: z.array(z.string()),
+  node: z.string().nullable().describe('the node that answers for it; null if none can'),
+  problems: z.array(z.string()),
+});
+export type NameView = z.infer<typeof nameView>;
+
+export const contract = {
+  settings: z.object({
+    dns: z.boolean().default(false).describe('whether the node answers DNS queries for published names on port 53'),
+    proxy: z.boolean().default(true).describe('whether the node answers for published names and forwards their connections'),
+  }),
+  api: {
+    'ingress.list': { summary: 'The published names. Needs no quorum.', role: 'viewer', risk: 'read', input: nothing, output: z.array(nameView) },
+    'ingress.add': {
+      summary: 'Give a name to an HTTP port of some nodes, such as the S3 endpoint. Returns its link.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: publishedName, port, on: z.array(nodeReference).max(8), allow: publishSpec.shape.allow, dryRun }),
+      output: z.object({ link: z.string(), nodes: z.array(z.string()) }),
+    },
+    'ingress.remove': {
+      summary: 'Remove a name that was added.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: publishedName, dryRun }),
+      output: z.null(),
+    },
+    'ingress.certificate': {
+      summary: "The last certificate of a name's chain, as PEM; null without HTTPS.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ name: publishedName }),
+      output: z.string().nullable(),
+    },
+  },
+  rpc: {
+    'ingress.drain': {
+      summary: "Send no more connections to the caller's replica, and return when the open ones have ended.",
+      access: 'read',
+      input: z.object({ service: z.string().max(64) }),
+      output: z.null(),
+    },
+    'ingress.lease': {
+      summary: 'Promise a floating address to the caller for a few seconds, or end that promise.',
+      access: 'read',
+      input: z.object({ address: z.ipv4(), claim: z.string().max(64), release: z.boolean() }),
+      output: z.boolean(),
+    },
+    'ingress.probe': {
+      summary: 'What holds a name, ports or an address on this node or its networks. Null if it is no proxy.',
+      access: 'work',
+      input: z.object({
+        name: publishedName.optional(),
+        ports: z.array(z.object({ port, protocol: z.enum(['tcp', 'udp']) })).max(32),
+        hasHttp: z.boolean(),
+        address: z.ipv4().optional(),
+        service: z.string().max(64).nullable(),
+      }),
+      output: z.object({ taken: z.string().nullable(), noHttp: z.string().nullable(), noAddress: z.string().nullable() }).nullable(),
+    },
+    'ingress.authority': {
+      summary: "The last certificate of a name's chain.",
+      access: 'read',
+      input: z.object({ name: publishedName }),
+      output: z.string(),
+    },
+  },
+  errors,
+  events: {
+    NAME_CHANGED: 'a name was added or removed',
+    NAME_CONFLICT: 'another device answers for a published name, so the mesh does not',
+    NAME_UNSERVED: 'no node can answer for a published name or hold its floating address',
+    PROXY_LIMITED: 'a node cannot open a port, read a certificate or hold an address; other nodes serve that name',
+    CERTIFICATE_EXPIRING: 'the certificate of a published name expires within three weeks',
+    ADDRESS_MOVED: 'this node took or gave up a floating address',
+  },
+} as const satisfies Contract;
+
+export interface Ingress {
+  /** Replaces the published services, and the ports that replicas need on this node. */
+  setServices(publications: readonly Publication[], occupied: readonly OccupiedPort[]): void;
+  /** Throws if something that it newly asks for is taken. */
+  check(wanted: Publication): Promise<void>;
+  /** Resolves when no proxy has a connection to this node's replica, or after the time limit. */
+  drain(service: string): Promise<void>;
+}
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    ingress: typeof contract;
+  }
+  interface Provided {
+    ingress: Ingress;
+  }
+}

@@ -1,0 +1,24 @@
+/** Names, a proxy and floating addresses for services (docs/internals/ingress.md). */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const ingress: Feature = {
+  name: 'ingress',
+  requires: ['approvals', 'secrets'],
+  exports: ['publication.ts', 'publish-options.ts', 'publish-spec.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+  // The services feature starts it once a service is published.
+  background: ({ store, config }, wake) => {
+    const check = (): void => {
+      if (store.local.list('', { limit: 1 }).entries.length > 0 || config.raw('dns') === true) wake();
+    };
+    check();
+    const subscriptions = [store.onChange('', check), config.onChange(check)];
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
+  },
+};

@@ -1,0 +1,119 @@
+/** Holds one floating address on this node while it is wanted here and the lease lasts. */
+import { randomUUID } from 'node:crypto';
+import { uptime } from 'node:os';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Spawned } from '#agent/platform/sandbox/execution.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { holdAddress } from './address-scripts.ts';
+import { Claim, LEASE_MS, RENEW_MS } from './lease.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+
+/** The clock that the root script reads too. */
+const now = (): number => uptime() * 1_000;
+/** A candidate without a majority returns its promises after this many rounds, so that two cannot block each other. */
+const ROUNDS_MAX = 4;
+
+export class FloatingAddress {
+  isHeld = false;
+  /** Why this node does not try for now. */
+  failure: string | undefined;
+  readonly #platform: Platform;
+  readonly #address: string;
+  readonly #onChange: () => void;
+  #device: string | undefined;
+  #running: Promise<void> | undefined;
+  #refusedSince: number | undefined;
+
+  constructor(platform: Platform, address: string, onChange: () => void) {
+    this.#platform = platform;
+    this.#address = address;
+    this.#onChange = onChange;
+  }
+
+  /** Too few voters have answered for a while. */
+  get lacksQuorum(): boolean {
+    return this.#device !== undefined && now() - (this.#refusedSince ?? Infinity) > 3 * LEASE_MS;
+  }
+
+  /** The interface to hold it on, or undefined to give it up. Resolves once it is given up. */
+  want(device: string | undefined): Promise<void> {
+    this.#device = device;
+    if (device !== undefined) this.#running ??= this.#run().finally(() => (this.#running = undefined));
+    return this.#running ?? Promise.resolve();
+  }
+
+  async #run(): Promise<void> {
+    while (this.#device !== undefined) {
+      try {
+        await this.#claim(this.#device);
+      } catch (error) {
+        [this.failure, this.#device] = [messageOf(error), undefined];
+        setTimeout(() => (this.failure = undefined), 3 * LIMITS.retryMs).unref();
+      }
+      this.#onChange();
+    }
+    this.#refusedSince = undefined;
+  }
+
+  async #claim(device: string): Promise<void> {
+    const { members, rpc, node } = this.#platform;
+    const claim = new Claim(randomUUID());
+    const voters = (): string[] => members.list().flatMap(({ aid, voter }) => (voter ? [aid] : []));
+    const ask = (voter: string, release: boolean): Promise<boolean | undefined> =>
+      // A voter that does not answer has promised nothing.
+      rpc.call(voter, 'ingress.lease', { address: this.#address, claim: claim.id, release }, { timeoutMs: LEASE_MS / 2 }).catch(() => undefined);
+    const record = (what: string): void =>
+      node.record({ code: 'ADDRESS_MOVED', severity: 'info', text: `${what} the floating address ${this.#address}`, data: {} });
+    let script: Spawned | undefined;
+    let ended: Promise<string> | undefined;
+    let written = -Infinity;
+    const extend = (): void => {
+      const expiry = claim.expiry(voters());
+      if (script === undefined || expiry <= written) return;
+      script.stdin?.write(`${String(Math.floor(expiry / 10))}\n`);
+      written = expiry;
+    };
+    try {
+      for (let round = 0; this.#device === device; round += 1) {
+        const askedAt = now();
+        const answers = voters().map(async (voter) => {
+          const isGranted = await ask(voter, false);
+          if (isGranted === true) claim.onGranted(voter, askedAt);
+          extend();
+          return isGranted;
+        });
+        void Promise.all(answers).then((all) => {
+          this.#refusedSince = all.filter((each) => each !== undefined).length > all.length / 2 ? undefined : (this.#refusedSince ?? askedAt);
+        });
+        if (script === undefined) await Promise.race([Promise.all(answers), sleep(RENEW_MS / 4)]);
+        // The kernel counts whole seconds, so the address may be gone in the last one, and must then be checked and announced again.
+        if (claim.expiry(voters()) - now() < 1_000) {
+          if (script !== undefined || round >= ROUNDS_MAX) return;
+        } else if (script === undefined) {
+          const started = (script = await holdAddress(this.#platform, this.#address, device));
+          ended = Promise.all([text(started.stderr), started.exited]).then(([why]) => why.trim() || `its script ${started.describeExit()}`, messageOf);
+          started.stdout.once('data', () => {
+            this.isHeld = true;
+            record('took');
+            this.#onChange();
+          });
+          extend();
+        }
+        const failure = await new Promise<string | undefined>((resolve) => {
+          setTimeout(resolve, RENEW_MS, undefined);
+          if (script?.stdout.destroyed === true) void ended?.then(resolve);
+        });
+        if (failure !== undefined) throw new Error(failure);
+      }
+    } finally {
+      script?.stdin?.end();
+      await ended;
+      if (this.isHeld) record('gave up');
+      this.isHeld = false;
+      // Only a script that ended by itself has certainly removed the address. Otherwise the promises must run out.
+      if (script === undefined || (await script.exited.catch(() => null)) === 0) for (const voter of voters()) void ask(voter, true);
+    }
+  }
+}

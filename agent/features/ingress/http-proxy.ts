@@ -1,0 +1,168 @@
+/** Forwards HTTP by host name. A request is repeated only if no backend has received it, or if it is a GET, HEAD or OPTIONS without a body. */
+import { Agent, type ClientRequest, createServer, type IncomingMessage, request as send, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import type { Socket } from 'node:net';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import type { Outcome, Pool, Target } from './pool.ts';
+import { clientOf, limitConnect, splice } from './port-proxy.ts';
+
+const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'proxy-authenticate', 'proxy-authorization', 'te', 'upgrade', 'expect']);
+/** A client must not choose what the backend takes for its address. Some servers read `_` as `-`. */
+const FORWARDING = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/;
+const FRAMING = new Set(['host', 'content-length', 'transfer-encoding']);
+const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
+
+type Refuse = (status: number, text: string) => void;
+
+export class HttpProxy {
+  readonly #find: (host: string) => Pool | undefined;
+  readonly #server: Server;
+  readonly #reused = new Agent({ keepAlive: true, timeout: 30_000 });
+  /** A request that cannot be repeated gets a new connection, which shows that the backend is alive before anything is sent. */
+  readonly #fresh = new Agent({ keepAlive: false });
+
+  constructor(find: (host: string) => Pool | undefined) {
+    this.#find = find;
+    const shouldUpgradeCallback = (request: IncomingMessage): boolean => !hasBody(request) && request.headers.upgrade !== 'h2c';
+    this.#server = createServer({ requestTimeout: 0, headersTimeout: 30_000, keepAliveTimeout: 95_000, maxHeaderSize: 65_536, shouldUpgradeCallback });
+    this.#server.on('request', (request, response) => this.#onRequest(request, response));
+    this.#server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket as Socket, head));
+    // Starts the checks of `headersTimeout`. The connections come from other listeners.
+    this.#server.emit('listening');
+  }
+
+  accept(socket: Socket): void {
+    this.#server.emit('connection', socket);
+  }
+
+  close(): void {
+    this.#server.closeAllConnections();
+    this.#server.close();
+    this.#reused.destroy();
+    this.#fresh.destroy();
+  }
+
+  #route(request: IncomingMessage, refuse: Refuse, attempt: (pool: Pool, target: Target) => Promise<Outcome>): void {
+    const { socket, headers } = request;
+    const pool = this.#find((headers.host ?? '').toLowerCase().replace(/\.?(?::\d+)?$/, ''));
+    if (pool === undefined) return refuse(404, 'nothing is published under this host name; see `robonet name list`');
+    if (!pool.admits(clientOf(socket))) return refuse(403, 'this name is served only to local networks');
+    pool
+      .serve(
+        (target) => attempt(pool, target),
+        () => socket.destroyed,
+      )
+      .then(
+        (reason) => reason === null || refuse(503, reason),
+        () => refuse(400, 'the request cannot be forwarded'),
+      );
+  }
+
+  #onRequest(request: IncomingMessage, response: ServerResponse): void {
+    const refuse: Refuse = (status, text) => {
+      if (response.headersSent) return void response.destroy();
+      request.unpipe().resume();
+      const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff', ...(status === 503 && { 'retry-after': '5' }) };
+      response.writeHead(status, STATUS_CODES[status], headers).end(`${text}\n`);
+    };
+    this.#route(request, refuse, (pool, target) => this.#forward(pool, target, request, response, refuse));
+  }
+
+  #forward(pool: Pool, target: Target, request: IncomingMessage, response: ServerResponse, refuse: Refuse): Promise<Outcome> {
+    return new Promise((resolve) => {
+      const isSafe = SAFE_METHODS.has(request.method ?? '') && !hasBody(request);
+      const upstream = open(request, target, isSafe ? this.#reused : this.#fresh, isSafe || hasBody(request) ? [] : ['Content-Length', '0']);
+      let [isSent, isAnswered] = [false, false];
+      const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
+      const release = pool.track(target.node, abort);
+      const onClientGone = (): void => (response.writableFinished && request.complete ? undefined : abort());
+      response.once('close', onClientGone);
+      upstream.once('close', release);
+      if (isSafe) upstream.end();
+      else
+        upstream.once('socket', (socket) =>
+          socket.once('connect', () => {
+            isSent = true;
+            request.pipe(upstream);
+          }),
+        );
+      upstream.on('error', (error) => {
+        // A backend may refuse an upload and close the connection. Its response still counts.
+        if (isAnswered) return void request.unpipe().resume();
+        response.off('close', onClientGone);
+        if (response.destroyed) return resolve(null);
+        if (!isSent) return resolve(upstream.reusedSocket && 'code' in error ? 'again' : error);
+        refuse(502, `the replica failed while it had this request, which was not repeated: ${error.message}`);
+        resolve(null);
+      });
+      upstream.once('response', (answer) => {
+        isAnswered = true;
+        resolve(null);
+        try {
+          response.writeHead(answer.statusCode ?? 502, answer.statusMessage, endToEnd(answer, /^transfer-encoding$/));
+        } catch {
+          abort();
+          return refuse(502, 'the replica sent an invalid response');
+        }
+        if (answer.headers['content-length'] === undefined) response.flushHeaders();
+        answer.on('error', () => response.destroy()).pipe(response);
+      });
+    });
+  }
+
+  #onUpgrade(request: IncomingMessage, client: Socket, head: Buffer): void {
+    const refuse: Refuse = (status, text) =>
+      void client.end(`HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n${text}\n`, () =>
+        client.destroy(),
+      );
+    client.on('error', () => client.destroy());
+    this.#route(request, refuse, (pool, target) => {
+      const upstream = open(request, target, this.#fresh, ['Connection', 'Upgrade', 'Upgrade', request.headers.upgrade ?? '']);
+      const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
+      upstream.once('close', pool.track(target.node, abort)).end();
+      client.once('close', abort);
+      return new Promise((resolve) => {
+        upstream.on('error', resolve);
+        upstream.once('upgrade', (answer, backend, rest) => {
+          client.off('close', abort).write(headOf(answer, answer.rawHeaders), 'latin1');
+          client.write(rest);
+          backend.write(head);
+          splice(pool, target.node, client, backend);
+          resolve(null);
+        });
+        upstream.once('response', (answer) => {
+          client.write(headOf(answer, [...endToEnd(answer, /^transfer-encoding$/), 'Connection', 'close']), 'latin1');
+          answer.on('error', () => client.destroy()).pipe(client.resume());
+          resolve(null);
+        });
+      });
+    });
+  }
+}
+
+function hasBody({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] !== undefined || headers['content-length'] !== undefined;
+}
+
+function open(request: IncomingMessage, { host, http: port }: Target, agent: Agent, extra: readonly string[]): ClientRequest {
+  const { method, url: path, socket } = request;
+  const [client, scheme] = [clientOf(socket), 'encrypted' in socket ? 'https' : 'http'];
+  const forwarded = ['X-Forwarded-For', client, 'X-Real-IP', client, 'X-Forwarded-Proto', scheme, 'X-Forwarded-Host', request.headers.host ?? ''];
+  const upstream = send({ host, port, method, path, agent, maxHeaderSize: 65_536, headers: [...endToEnd(request, FORWARDING), ...forwarded, ...extra] });
+  return upstream.once('socket', (backend) => limitConnect(backend, LIMITS.connectMs));
+}
+
+/** Names and values in turn, as `rawHeaders` has them. */
+function endToEnd({ rawHeaders, headers }: IncomingMessage, dropped: RegExp): string[] {
+  const named = headers.connection?.toLowerCase().split(/\s*,\s*/) ?? [];
+  const kept: string[] = [];
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] ?? '';
+    const key = name.toLowerCase();
+    if (!HOP_BY_HOP.has(key) && !dropped.test(key) && (FRAMING.has(key) || !named.includes(key))) kept.push(name, rawHeaders[at + 1] ?? '');
+  }
+  return kept;
+}
+
+function headOf({ statusCode, statusMessage = '' }: IncomingMessage, headers: readonly string[]): string {
+  return `HTTP/1.1 ${String(statusCode)} ${statusMessage}\r\n${headers.map((part, at) => part + (at % 2 === 0 ? ': ' : '\r\n')).join('')}\r\n`;
+}

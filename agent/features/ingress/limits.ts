@@ -1,0 +1,18 @@
+import { SECOND } from '#core/time/time.ts';
+
+export const INGRESS_LIMITS = {
+  namesMax: 64,
+  /** Of a name's record, in mDNS and DNS. */
+  ttlSeconds: 5,
+  /** Allows for one lost SYN. */
+  connectMs: 1.5 * SECOND,
+  /** How long a request waits for a replica that is starting. */
+  holdMs: 5 * SECOND,
+  /** How long a replica's stop waits for its connections. */
+  drainMs: 10 * SECOND,
+  /** For each listener. Each connection takes two of the agent's 8,192 descriptors. */
+  connectionsMax: 1_024,
+  udpFlowsMax: 512,
+  udpIdleMs: 30 * SECOND,
+  retryMs: 10 * SECOND,
+} as const;

@@ -1,0 +1,96 @@
+/** Runs a responder on each LAN interface. */
+import { createSocket, type Socket } from 'node:dgram';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encode } from 'dns-packet';
+import { decodePacket } from './dns.ts';
+import type { Lan } from './networks.ts';
+import { MDNS_PORT, Responder, TICK_MS } from './responder.ts';
+
+const GROUP = '224.0.0.251';
+const PROBE_MS_MAX = 4_000;
+
+/** The host names, and whether this node answers for each on that LAN. */
+type Choice = (lan: Lan) => ReadonlyMap<string, boolean>;
+
+export class MulticastNames {
+  readonly #tag: () => string;
+  readonly #links = new Map<string, { readonly lan: Lan; readonly socket: Socket; readonly responder: Responder }>();
+  readonly #probed = new Set<{ readonly name: string }>();
+  #choice: Choice = () => new Map();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(tag: () => string) {
+    this.#tag = tag;
+  }
+
+  /** Rejects if a socket cannot be opened. */
+  async set(lans: readonly Lan[], choice: Choice): Promise<void> {
+    this.#choice = choice;
+    const isUsed = this.#probed.size > 0 || lans.some((lan) => choice(lan).size > 0);
+    const wanted = isUsed ? lans : [];
+    for (const [address, { socket }] of this.#links) if (!wanted.some((lan) => lan.address === address) && this.#links.delete(address)) socket.close();
+    const opened = wanted.filter(({ address }) => !this.#links.has(address)).map((lan) => this.#open(lan));
+    this.#assign();
+    if (isUsed) this.#timer ??= setInterval(() => this.#links.forEach(({ responder }) => responder.tick(performance.now())), TICK_MS).unref();
+    else this.#timer = void clearInterval(this.#timer);
+    await Promise.all(opened);
+  }
+
+  /** The address of another device that answers for the name. */
+  holderOf(name: string): string | undefined {
+    return [...this.#links.values()].map(({ responder }) => responder.holderOf(name)).find((holder) => holder != null);
+  }
+
+  async probe(lans: readonly Lan[], name: string): Promise<string | undefined> {
+    const probe = { name };
+    this.#probed.add(probe);
+    try {
+      await this.set(lans, this.#choice);
+      const isOpen = (): boolean => [...this.#links.values()].some(({ responder }) => responder.holderOf(name) === undefined);
+      for (const deadline = performance.now() + PROBE_MS_MAX; isOpen() && performance.now() < deadline;) await sleep(TICK_MS / 2);
+      return this.holderOf(name);
+    } finally {
+      this.#probed.delete(probe);
+    }
+  }
+
+  close(): Promise<void> {
+    this.#probed.clear();
+    return this.set([], () => new Map());
+  }
+
+  #assign(): void {
+    const probed = [...this.#probed].map(({ name }) => [name, false] as const);
+    for (const { lan, responder } of this.#links.values()) responder.set(new Map([...probed, ...this.#choice(lan)]), performance.now());
+  }
+
+  /** Binding to the group leaves unicast packets to avahi. Such a socket hears every interface, so senders are filtered. */
+  async #open(lan: Lan): Promise<void> {
+    const socket = createSocket({ type: 'udp4', reuseAddr: true });
+    const drop = (): void => {
+      if (this.#links.get(lan.address)?.socket === socket && this.#links.delete(lan.address)) socket.close();
+    };
+    // After a failed send the link is opened and probed again, as after a change of cable.
+    const responder = new Responder(lan.address, this.#tag(), (packet, to) =>
+      socket.send(encode(packet), to?.port ?? MDNS_PORT, to?.address ?? GROUP, (error) => error && to === undefined && drop()),
+    );
+    this.#links.set(lan.address, { lan, socket, responder });
+    socket.on('error', drop).on('message', (bytes, from) => {
+      const packet = from.port !== 0 && lan.contains(from.address) ? decodePacket(bytes) : undefined;
+      if (packet !== undefined) responder.receive(packet, from, performance.now());
+    });
+    try {
+      const listening = once(socket, 'listening');
+      socket.bind(MDNS_PORT, GROUP);
+      await listening;
+      socket.addMembership(GROUP, lan.address);
+      socket.setMulticastInterface(lan.address);
+      socket.setMulticastTTL(255);
+      socket.setTTL(255);
+    } catch (error) {
+      drop();
+      throw error;
+    }
+  }
+}

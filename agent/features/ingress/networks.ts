@@ -1,0 +1,62 @@
+/** This node's networks, and where it reaches the other members. */
+import type { Platform } from '#agent/platform/feature.ts';
+import { fixedInterfaces, inNetworks, isContainerInterface } from '#core/node/own-interfaces.ts';
+import { isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
+import type { Network } from './pool.ts';
+
+/** An Ethernet or Wi-Fi interface with an IPv4 address. */
+export interface Lan {
+  readonly device: string;
+  readonly address: string;
+  readonly cidr: string;
+  contains(address: string): boolean;
+}
+
+export class Networks implements Network {
+  lans: readonly Lan[] = [];
+  /** IPv4 addresses, without loopback and floating ones. */
+  addresses: readonly { readonly address: string; readonly isContainer: boolean }[] = [];
+  readonly #members: Platform['members'];
+  readonly #addressesOf: (node: string) => readonly string[];
+  #hosts = new Map<string, string>();
+  #isNeighbour: (client: string) => boolean = () => false;
+
+  constructor(members: Platform['members'], addressesOf: (node: string) => readonly string[]) {
+    this.#members = members;
+    this.#addressesOf = addressesOf;
+  }
+
+  refresh(): void {
+    const interfaces = Object.entries(fixedInterfaces());
+    const all = interfaces.flatMap(([device, infos]) => infos.filter(({ internal }) => !internal).map((info) => ({ ...info, device })));
+    const four = all.filter(({ family }) => family === 'IPv4');
+    this.addresses = four.map(({ address, device }) => ({ address, isContainer: isContainerInterface(device) }));
+    this.lans = four
+      .filter(({ device, mac }) => !isContainerInterface(device) && mac !== '00:00:00:00:00:00')
+      .map(({ device, address, cidr }) => {
+        const six = all.flatMap((other) => (other.device === device && other.family === 'IPv6' ? (other.cidr ?? []) : []));
+        return { device, address, cidr: cidr ?? address, contains: inNetworks([cidr ?? address, ...six]) };
+      });
+    // Devices on a LAN with IPv6 use public addresses.
+    this.#isNeighbour = inNetworks(all.flatMap(({ cidr }) => (cidr?.endsWith('/64') === true ? [cidr] : [])));
+    const hostOf = (node: string, address: string | null): string => {
+      const host = parseAddress(address ?? '', 1)?.host.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
+      // Many programs listen only on IPv4, also where the members' link uses IPv6.
+      const lan = host.includes(':') ? this.lans.find((each) => each.contains(host)) : undefined;
+      return (lan && this.#addressesOf(node).find((each) => lan.contains(each))) ?? host;
+    };
+    this.#hosts = new Map(this.#members.list().map(({ aid, self, address }) => [aid, self ? '127.0.0.1' : hostOf(aid, address)]));
+  }
+
+  hostOf(node: string): string | undefined {
+    return this.#hosts.get(node);
+  }
+
+  nameOf(node: string): string {
+    return this.#members.list().find(({ aid }) => aid === node)?.name ?? node.slice(0, 15);
+  }
+
+  isLocal(client: string): boolean {
+    return isLocalAddress(client) || this.#isNeighbour(client);
+  }
+}

@@ -1,0 +1,122 @@
+/** The backends of one name: chooses among the healthy ones, and knows their open connections. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { inNetworks } from '#core/node/own-interfaces.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { type Backend, holderOf, type Publication } from './publication.ts';
+
+const POLL_MS = 50;
+/** A backend that refused a connection is tried last for this long. */
+const AVOID_MS = 5_000;
+
+export interface Network {
+  /** Where this node reaches a member. */
+  hostOf(node: string): string | undefined;
+  nameOf(node: string): string;
+  isLocal(client: string): boolean;
+}
+
+export interface Target extends Backend {
+  readonly host: string;
+}
+
+/** Null ends the attempts. An error lets another backend be tried, and `again` also the same one. */
+export type Outcome = Error | 'again' | null;
+
+export class Pool {
+  publication: Publication;
+  readonly #network: Network;
+  readonly #open = new Map<string, Set<() => void>>();
+  readonly #avoidedUntil = new Map<string, number>();
+  /** Backends that announced their stop while they were still listed as healthy. */
+  readonly #stoppingUntil = new Map<string, number>();
+  #isAllowed: (client: string) => boolean;
+  #turn = 0;
+
+  constructor(publication: Publication, network: Network) {
+    this.publication = publication;
+    this.#network = network;
+    this.#isAllowed = inNetworks(publication.allow);
+  }
+
+  get isIdle(): boolean {
+    return [...this.#open.values()].every(({ size }) => size === 0);
+  }
+
+  update(publication: Publication): void {
+    this.publication = publication;
+    this.#isAllowed = inNetworks(publication.allow);
+    for (const { node, state } of publication.backends) if (state !== 'healthy') this.#stoppingUntil.delete(node);
+  }
+
+  admits(client: string): boolean {
+    return this.#network.isLocal(client) || this.#isAllowed(client);
+  }
+
+  /** The next healthy backend in turn. */
+  pick(excluded?: ReadonlySet<string>): Target | undefined {
+    const now = performance.now();
+    const usable = this.publication.backends.filter((each) => each.state === 'healthy' && !this.#isStopping(each.node) && excluded?.has(each.node) !== true);
+    const preferred = usable.filter(({ node }) => (this.#avoidedUntil.get(node) ?? 0) <= now);
+    const choices = preferred.length > 0 ? preferred : usable;
+    const backend = choices[(this.#turn += 1) % choices.length];
+    return backend && { ...backend, host: this.#network.hostOf(backend.node) ?? '' };
+  }
+
+  /** Tries backends until one attempt ends it. Resolves with null, or with why none could serve. */
+  async serve(attempt: (target: Target) => Promise<Outcome>, isCancelled: () => boolean): Promise<string | null> {
+    const failures = new Map<string, string>();
+    const tried = new Set<string>();
+    let deadline: number | undefined;
+    while (!isCancelled()) {
+      const target = this.pick(tried);
+      if (target === undefined) {
+        const isWorthWaiting = this.publication.backends.some(({ node, state }) => state === 'pending' || this.#isStopping(node));
+        if (!isWorthWaiting || performance.now() > (deadline ??= performance.now() + LIMITS.holdMs)) return this.#reason(failures);
+        await sleep(POLL_MS);
+        tried.clear();
+        continue;
+      }
+      const outcome = target.host === '' ? new Error('its address is unknown') : await attempt(target);
+      if (outcome === null) break;
+      if (outcome === 'again') continue;
+      tried.add(target.node);
+      failures.set(target.node, outcome.message);
+      this.avoid(target.node);
+    }
+    return null;
+  }
+
+  avoid(node: string): void {
+    this.#avoidedUntil.set(node, performance.now() + AVOID_MS);
+  }
+
+  /** Counts a connection until the returned function is called. */
+  track(node: string, abort: () => void): () => void {
+    const open = this.#open.get(node) ?? new Set();
+    this.#open.set(node, open.add(abort));
+    return () => void open.delete(abort);
+  }
+
+  /** A node that lost power closes no connection. */
+  abortWhere(isGone: (node: string) => boolean): void {
+    for (const [node, open] of this.#open) if (isGone(node)) for (const abort of open) abort();
+  }
+
+  async drain(node: string): Promise<void> {
+    const deadline = performance.now() + LIMITS.drainMs;
+    if (this.publication.backends.some((each) => each.node === node && each.state === 'healthy'))
+      this.#stoppingUntil.set(node, performance.now() + LIMITS.holdMs);
+    while ((this.#open.get(node)?.size ?? 0) > 0 && performance.now() < deadline) await sleep(POLL_MS);
+  }
+
+  #isStopping(node: string): boolean {
+    return (this.#stoppingUntil.get(node) ?? 0) > performance.now();
+  }
+
+  #reason(failures: ReadonlyMap<string, string>): string {
+    const reasons = this.publication.backends.map(
+      ({ node, state, detail }) => `${this.#network.nameOf(node)}: ${state === 'healthy' ? (failures.get(node) ?? 'stopping') : detail}`,
+    );
+    return `${holderOf(this.publication)} has no healthy replica (${reasons.join('; ') || 'it runs on no node'})`;
+  }
+}

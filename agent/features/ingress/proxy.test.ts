@@ -1,0 +1,111 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import { connect, createServer as createTcpServer } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, onTestFinished, test } from 'vitest';
+import { HttpProxy } from './http-proxy.ts';
+import { Pool } from './pool.ts';
+import { forwardTcp, forwardUdp } from './port-proxy.ts';
+import { publicationOf } from './publication.ts';
+
+async function listen(server) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close().closeAllConnections?.());
+  return server.address().port;
+}
+
+const poolOf = (backends, isLocal = true) =>
+  new Pool(publicationOf('web', {}, true, backends), { hostOf: () => '127.0.0.1', nameOf: String, isLocal: () => isLocal });
+
+async function proxyFor(servers, isLocal) {
+  const ports = await Promise.all(servers.map(listen));
+  const pool = poolOf(
+    ports.map((http, index) => ({ node: `n${index}`, http, state: 'healthy', detail: '' })),
+    isLocal,
+  );
+  const proxy = new HttpProxy((host) => (host === 'web.local' ? pool : undefined));
+  onTestFinished(() => proxy.close());
+  const port = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => proxy.accept(socket)));
+  const open = (options = {}) => request({ host: '127.0.0.1', port, agent: false, ...options, headers: { host: 'Web.local:80', ...options.headers } });
+  const ask = async (options, body) => {
+    const [response] = await once(open(options).end(body), 'response');
+    return `${response.statusCode} ${await text(response)}`;
+  };
+  return { pool, open, ask };
+}
+
+test('an upload arrives whole, with forwarded headers that the client cannot choose', async () => {
+  const backend = createServer(async (got, response) => response.end(JSON.stringify({ ...got.headers, length: (await text(got)).length })));
+  const { ask } = await proxyFor([backend]);
+  const headers = { 'x-forwarded-for': '8.8.8.8', forwarded: 'for=8.8.8.8', 'transfer-encoding': 'chunked' };
+  const seen = JSON.parse((await ask({ method: 'PUT', headers }, Buffer.alloc(20e6))).slice(4));
+  expect(seen).toMatchObject({ length: 20e6, host: 'Web.local:80', 'x-forwarded-for': '127.0.0.1', 'x-forwarded-proto': 'http' });
+  expect(seen.forwarded).toBeUndefined();
+  expect(await ask({ headers: { host: 'other.local' } })).toMatch(/^404/);
+  expect(await (await proxyFor([createServer()], false)).ask()).toMatch(/^403/);
+});
+
+test('a GET is repeated, and a POST only if no replica has received it', async () => {
+  let posts = 0;
+  const broken = createServer((got) => ((posts += Number(got.method === 'POST')), got.socket.destroy()));
+  const working = () => createServer(async (got, response) => response.end(`ok${await text(got)}`));
+  const first = await proxyFor([working(), broken]);
+  expect([await first.ask({ method: 'POST' }, '!'), posts]).toEqual([expect.stringMatching(/^502/), 1]);
+  for (let count = 0; count < 4; count += 1) expect(await first.ask()).toBe('200 ok');
+  const [alive, closed] = [working(), working()];
+  const second = await proxyFor([alive, closed]);
+  closed.close();
+  expect(await second.ask({ method: 'POST' }, '!')).toBe('200 ok!');
+  alive.close();
+  expect(await second.ask()).toMatch(/^503 service web has no healthy replica \(n0: connect ECONNREFUSED/);
+});
+
+test('a GET that waits for a node without power moves on once that node is down', async () => {
+  const silent = createServer();
+  const { ask, pool } = await proxyFor([createServer((_, response) => response.end('ok')), silent]);
+  const answer = ask();
+  await once(silent, 'request');
+  pool.abortWhere((node) => node === 'n1');
+  expect(await answer).toBe('200 ok');
+});
+
+test('a response streams, and a drain waits for it while new requests go elsewhere', async () => {
+  const streaming = createServer((_, response) => response.write('first'));
+  const { open, ask, pool } = await proxyFor([createServer((_, response) => response.end('other')), streaming]);
+  const [[, held], [response]] = await Promise.all([once(streaming, 'request'), once(open().end(), 'response')]);
+  expect(String(await once(response, 'data'))).toBe('first');
+  let isDrained = false;
+  const drain = pool.drain('n1').then(() => (isDrained = true));
+  expect([await ask(), await ask(), isDrained]).toEqual(['200 other', '200 other', false]);
+  held.end();
+  await drain;
+  expect(pool.isIdle).toBe(true);
+});
+
+test('a WebSocket upgrade carries bytes both ways', async () => {
+  const backend = createServer().on('upgrade', (got, socket) => {
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${got.headers.upgrade}\r\n\r\n`);
+    socket.pipe(socket);
+  });
+  const { open } = await proxyFor([backend]);
+  const [response, socket] = await once(open({ headers: { connection: 'Upgrade', upgrade: 'websocket' } }).end(), 'upgrade');
+  socket.write('frame');
+  expect([response.headers.upgrade, String(await once(socket, 'data'))]).toEqual(['websocket', 'frame']);
+  socket.destroy();
+});
+
+test('TCP keeps a half-closed connection, and UDP replies reach their client', async () => {
+  const pool = poolOf([{ node: 'n', state: 'healthy' }]);
+  const target = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => socket.resume().on('end', () => socket.end(`${socket.bytesRead} bytes`))));
+  const port = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => forwardTcp(pool, target, socket)));
+  expect(await text(connect(port, '127.0.0.1').end('question'))).toBe('8 bytes');
+
+  const [backend, listener, client] = [0, 1, 2].map(() => createSocket('udp4').bind(0, '127.0.0.1'));
+  onTestFinished(() => [backend, listener, client].forEach((socket) => socket.close()));
+  await Promise.all([backend, listener, client].map((socket) => once(socket, 'listening')));
+  backend.on('message', (message, from) => backend.send(`got ${message}`, from.port, from.address));
+  forwardUdp(listener, () => [pool, backend.address().port]);
+  client.send('query', listener.address().port, '127.0.0.1');
+  expect(String((await once(client, 'message'))[0])).toBe('got query');
+});

@@ -1,0 +1,42 @@
+/** The options that publish a service or an app. */
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { OptionSpec } from '#core/node/command-line/verb.ts';
+import type { PublishSpec } from './publish-spec.ts';
+
+export const allowOption: OptionSpec = { flags: '--allow-from <network>', text: 'also serve clients outside local networks (repeatable)', repeatable: true };
+
+export const publishOptions: readonly OptionSpec[] = [
+  { flags: '--publish', text: 'make it reachable at NAME.local; each of the next five options implies this' },
+  { flags: '--name <name>', text: 'publish it under another name than its own' },
+  { flags: '--publish-port <port>', text: 'forward PORT[:TARGET][/udp] from every node (repeatable)', repeatable: true },
+  { flags: '--domain <host>', text: 'also answer to this DNS name (repeatable)', repeatable: true },
+  { flags: '--address <ip>', text: 'a free IPv4 address of your network that moves with it' },
+  allowOption,
+];
+
+/** `Web.local` is `web`. */
+export const bareName = (text: string): string => text.toLowerCase().replace(/\.local\.?$/, '');
+
+/** What is left out stays as in `base`. Forwarded ports alone do not turn HTTP on. */
+export function publishOf(base: PublishSpec | undefined, invocation: Invocation): PublishSpec | undefined {
+  const [name, address] = [invocation.text('name'), invocation.text('address')];
+  const [ports, domains, allow] = [invocation.texts('publishPort'), invocation.texts('domain'), invocation.texts('allowFrom')];
+  const given = {
+    ...(name !== undefined && { name: bareName(name) }),
+    ...(address !== undefined && { address }),
+    ...(ports.length > 0 && { ports: ports.map(forwardedPort) }),
+    ...(domains.length > 0 && { domains: domains.map((domain) => domain.toLowerCase()) }),
+    ...(allow.length > 0 && { allow }),
+  };
+  const wantsHttp = invocation.flag('publish') || domains.length > 0;
+  if (!wantsHttp && Object.keys(given).length === 0) return base;
+  const { http, ...kept }: PublishSpec = base ?? (ports.length > 0 ? { http: false } : {});
+  return { ...kept, ...(http === undefined || (http === false && wantsHttp) ? {} : { http }), ...given };
+}
+
+function forwardedPort(text: string): NonNullable<PublishSpec['ports']>[number] {
+  const [, port, target = port, protocol] = /^(\d{1,5})(?::(\d{1,5}))?(?:\/(tcp|udp))?$/.exec(text.toLowerCase()) ?? [];
+  if (port === undefined) throw new Fault('RN-CLI-001', `'${text}' is not a port such as 1883, 53:5300/udp or 2222:22`);
+  return { port: Number(port), target: Number(target), protocol: protocol === 'udp' ? 'udp' : 'tcp' };
+}

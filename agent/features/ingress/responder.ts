@@ -1,0 +1,132 @@
+/** Answers for names by multicast DNS on one interface, after probing for them (RFC 6762). Pure. */
+import { type Answer, AUTHORITATIVE_ANSWER, type Packet, type RecordType } from 'dns-packet';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+
+export const MDNS_PORT = 5353;
+export const TICK_MS = 250;
+const PROBES = 3;
+const ANNOUNCEMENTS = 2;
+const REPEAT_MS = 1_000;
+/** Nodes learn of a change at different times, so the former one answers a little longer. */
+const OVERLAP_MS = 3_000;
+
+export interface Sender {
+  readonly address: string;
+  readonly port: number;
+}
+
+interface Entry {
+  /** Probes still to send, plus one for the wait after the last. The name may be used at 0. */
+  steps: number;
+  dueAt: number;
+  /** The address of the device that has the name. */
+  holder: string | undefined;
+  isChosen: boolean;
+  answersUntil: number;
+  announcements: number;
+  sentAt: number;
+}
+
+export class Responder {
+  readonly #address: string;
+  readonly #tag: string;
+  readonly #send: (packet: Packet, to?: Sender) => void;
+  readonly #names = new Map<string, Entry>();
+
+  /** Every packet carries `tag` in a TXT record, so that the nodes of one mesh do not take each other for a conflict. */
+  constructor(address: string, tag: string, send: (packet: Packet, to?: Sender) => void) {
+    this.#address = address;
+    this.#tag = tag;
+    this.#send = send;
+  }
+
+  /** All host names, and whether this node is chosen for each. The others are probed too, so that it can take over at once. */
+  set(names: ReadonlyMap<string, boolean>, now: number): void {
+    for (const name of this.#names.keys()) if (!names.has(name)) this.#names.delete(name);
+    for (const [name, isChosen] of names) {
+      const entry = this.#names.get(name) ?? {
+        steps: PROBES + 1,
+        dueAt: now,
+        holder: undefined,
+        isChosen: false,
+        answersUntil: 0,
+        announcements: 0,
+        sentAt: -Infinity,
+      };
+      if (isChosen !== entry.isChosen) Object.assign(entry, { isChosen, announcements: isChosen ? ANNOUNCEMENTS : 0, answersUntil: now + OVERLAP_MS });
+      this.#names.set(name, entry);
+    }
+  }
+
+  /** The address of another device that has the name; null if it is free, and undefined while that is unknown. */
+  holderOf(name: string): string | null | undefined {
+    const entry = this.#names.get(name);
+    return entry?.holder ?? (entry?.steps === 0 ? null : undefined);
+  }
+
+  tick(now: number): void {
+    for (const [name, entry] of this.#names) {
+      if (entry.steps > 0 && now >= entry.dueAt) {
+        entry.steps -= 1;
+        if (entry.steps > 0) this.#send({ type: 'query', questions: [{ name, type: 'ANY' as RecordType }], authorities: this.#records(name, false) });
+        else Object.assign(entry, { holder: undefined, announcements: entry.isChosen ? ANNOUNCEMENTS : 0 });
+      }
+      if (entry.steps > 0 || entry.announcements === 0 || now - entry.sentAt < REPEAT_MS) continue;
+      entry.announcements -= 1;
+      this.#multicast(name, entry, now);
+    }
+  }
+
+  receive(packet: Packet, from: Sender, now: number): void {
+    const { answers = [], authorities = [], additionals = [], questions = [] } = packet;
+    const isOurs = [...answers, ...authorities, ...additionals].some((record) => record.type === 'TXT' && String(record.data) === this.#tag);
+    if (isOurs) return;
+    if (packet.type === 'response') return from.port === MDNS_PORT ? this.#onResponse([...answers, ...additionals], now) : undefined;
+    for (const question of questions) {
+      const name = question.name.toLowerCase();
+      const entry = this.#names.get(name);
+      if (entry === undefined) continue;
+      const proposed = authorities.filter((record) => record.name.toLowerCase() === name);
+      if (entry.steps > 0) {
+        if (this.#losesTo(proposed)) Object.assign(entry, { steps: PROBES + 1, dueAt: Math.max(entry.dueAt, now + REPEAT_MS) });
+      } else if (!entry.isChosen && now >= entry.answersUntil) continue;
+      else if (from.port !== MDNS_PORT) {
+        const records = this.#records(name, false).filter(({ type }) => [type, 'ANY'].includes(question.type));
+        this.#send({ type: 'response', id: packet.id, flags: AUTHORITATIVE_ANSWER, questions: [question], answers: records }, from);
+      } else if (now - entry.sentAt >= (proposed.length > 0 ? TICK_MS : REPEAT_MS)) this.#multicast(name, entry, now);
+      else if (entry.isChosen) entry.announcements ||= 1;
+    }
+  }
+
+  /** A conflict during probing decides. A later one starts the probing again (section 9). */
+  #onResponse(records: readonly Answer[], now: number): void {
+    for (const record of records) {
+      const entry = this.#names.get(record.name.toLowerCase());
+      if (entry === undefined || (record.type !== 'A' && record.type !== 'AAAA') || record.ttl === 0) continue;
+      if (entry.steps === 0) Object.assign(entry, { steps: PROBES + 1, dueAt: now });
+      else if (entry.steps <= PROBES) Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs, holder: record.data });
+      else if (entry.holder !== undefined && record.type === 'A') entry.holder = record.data;
+    }
+  }
+
+  /** Of simultaneous probes, the one whose first record sorts later wins (section 8.2). Type A sorts first. */
+  #losesTo(proposed: readonly Answer[]): boolean {
+    const valueOf = (address: string): number => address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+    return proposed.length > 0 && proposed.every((record) => record.type !== 'A' || valueOf(record.data) > valueOf(this.#address));
+  }
+
+  /** NSEC says that there is no AAAA record, for which clients would otherwise wait. */
+  #multicast(name: string, entry: Entry, now: number): void {
+    entry.sentAt = now;
+    const absent: Answer = { name, type: 'NSEC', ttl: LIMITS.ttlSeconds, flush: true, data: { nextDomain: name, rrtypes: ['A', 'TXT'] } };
+    this.#send({ type: 'response', flags: AUTHORITATIVE_ANSWER, answers: this.#records(name, true), additionals: [absent] });
+  }
+
+  #records(name: string, flush: boolean): Answer[] {
+    const common = { name, ttl: LIMITS.ttlSeconds, flush };
+    return [
+      { ...common, type: 'A', data: this.#address },
+      { ...common, type: 'TXT', data: this.#tag },
+    ];
+  }
+}

@@ -1,0 +1,94 @@
+/** The ingress feature inside the running agent. */
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { checkPublication, probeHere } from './conflicts.ts';
+import { Directory, subjectOf } from './directory.ts';
+import { errors } from './errors.ts';
+import { Gateway } from './gateway.ts';
+import { Promises } from './lease.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { certificateSecret } from './publication.ts';
+import { listNames, listProblems } from './views.ts';
+
+export async function start(platform: Platform): Promise<Service<'ingress'>> {
+  const { members, health, store, config, authority, rpc } = platform;
+  const secrets = await platform.use('secrets');
+  const directory = new Directory(platform);
+  const gateway = new Gateway(platform, directory, secrets);
+  const promises = new Promises(performance.now());
+  const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
+  const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
+  health.every('loading certificates', 2 * SECOND, () => gateway.certificates.refresh(gateway.served).then(sync));
+  health.every('telling the mesh which names this node serves', SECOND, () => gateway.report().catch(ignoreLostQuorum));
+  sync();
+
+  return {
+    provides: {
+      setServices: (publications, occupied) => {
+        Object.assign(directory, { services: publications, occupied });
+        sync();
+      },
+      check: (wanted) => checkPublication(platform, directory, wanted),
+      drain: async (service) => {
+        // A proxy that does not answer must not keep the replica from stopping.
+        await Promise.allSettled(directory.online().map(({ node }) => rpc.call(node, 'ingress.drain', { service }, { timeoutMs: LIMITS.drainMs + SECOND })));
+      },
+    },
+    api: {
+      'ingress.list': () => listNames(directory, gateway),
+      'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
+        const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
+        const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
+        await checkPublication(platform, directory, { name, service: null, hasHttp: true, ports: [], domains: [], address: undefined, allow, backends });
+        const record = { port, on: nodes.map(({ aid }) => aid), allow };
+        if (!dryRun) {
+          await directory.added.put(name, { ...record, author: authority.sign(principal, subjectOf(name, record)) });
+          authority.record(principal, { code: 'NAME_CHANGED', text: `${name}.local was pointed to port ${String(port)}` });
+        }
+        return { link: `http://${name}.local`, nodes: nodes.map((node) => node.name) };
+      },
+      'ingress.remove': async ({ name, dryRun }, { principal }) => {
+        if ((await directory.added.get(name)) === undefined) {
+          const service = directory.services.find((each) => each.name === name)?.service;
+          if (service == null) throw new Fault(errors['RN-INGRESS-002'], `there is no name ${name}.local`);
+          throw new Fault(errors['RN-INGRESS-001'], `${name}.local belongs to service ${service}`, {
+            next: `Run \`robonet service update ${service} --unset publish\`.`,
+          });
+        }
+        if (dryRun) return null;
+        await directory.added.delete(name);
+        authority.record(principal, { code: 'NAME_CHANGED', text: `${name}.local was removed` });
+        return null;
+      },
+      'ingress.certificate': ({ name }, { signal }) => {
+        const readers = secrets.readers(certificateSecret(name));
+        const reader = members.online().find(({ aid }) => readers.includes(aid))?.aid ?? readers[0];
+        return reader === undefined ? null : rpc.call(reader, 'ingress.authority', { name }, { signal });
+      },
+    },
+    rpc: {
+      'ingress.drain': async ({ service }, { from }) => {
+        await Promise.all([...gateway.pools.values()].filter(({ publication }) => publication.service === service).map((pool) => pool.drain(from)));
+        return null;
+      },
+      'ingress.lease': ({ address, claim, release }, { from }) => {
+        if (release) promises.release(address, from + claim);
+        return !release && promises.grant(address, from + claim, performance.now());
+      },
+      'ingress.probe': (input) => probeHere(platform, directory, gateway, input),
+      'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),
+    },
+    problems: () => listProblems(platform, directory, gateway),
+    stop: () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+      return gateway.close();
+    },
+  };
+}
+
+/** A lost quorum is already in the list of problems. */
+function ignoreLostQuorum(error: unknown): void {
+  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome)) throw error;
+}

@@ -1,0 +1,71 @@
+/** The list of names, and their problems. */
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { DAY } from '#core/time/time.ts';
+import type { NameView } from './contract.ts';
+import type { Directory } from './directory.ts';
+import { DNS_PORT, type Gateway } from './gateway.ts';
+import { certificateSecret, chooseNode, hostsOf, linksOf, type Publication } from './publication.ts';
+
+const EXPIRY_WARNING_MS = 21 * DAY;
+
+export function listNames(directory: Directory, gateway: Gateway): NameView[] {
+  return directory.publications().map((publication) => {
+    const node = chooseNode(publication, directory.candidates(publication));
+    return {
+      name: publication.name,
+      service: publication.service,
+      hosts: [...hostsOf(publication)],
+      links: linksOf(publication, gateway.certificates.isOn(publication)),
+      node: node === undefined ? null : gateway.networks.nameOf(node),
+      problems: problemsOf(publication, directory, gateway).map(({ text }) => text),
+    };
+  });
+}
+
+export function listProblems({ clock }: Platform, directory: Directory, gateway: Gateway): Problem[] {
+  const problems = gateway.served.flatMap(({ name }): Problem[] => {
+    const leftMs = (gateway.certificates.expiryOf(name) ?? Infinity) - clock.now().wall;
+    if (leftMs > EXPIRY_WARNING_MS) return [];
+    const text = `the certificate of ${name} ${leftMs < 0 ? 'has expired' : `expires in ${String(Math.ceil(leftMs / DAY))} days`}`;
+    const next = `Store a new one as the secret ${certificateSecret(name)}, or run \`robonet name certificate ${name} --renew\`.`;
+    return [{ code: 'CERTIFICATE_EXPIRING', severity: 'warning', scope: 'mesh', subject: name, text, next }];
+  });
+  const noDns = gateway.servesDns ? gateway.listeners.failureOf(DNS_PORT, 'udp') : undefined;
+  if (noDns !== undefined)
+    problems.push({
+      code: 'PROXY_LIMITED',
+      severity: 'warning',
+      subject: 'dns',
+      text: `its DNS server is off: ${noDns}`,
+      next: 'Free port 53, or turn ingress.dns off.',
+    });
+  for (const { name } of gateway.served) {
+    const why = Object.entries(directory.own ?? {}).find(([key]) => key === name)?.[1];
+    const next = 'Remove the cause, or turn the setting ingress.proxy off on that node.';
+    if (why !== undefined)
+      problems.push({ code: 'PROXY_LIMITED', severity: 'notice', subject: name, text: `it does not answer for ${name}.local: ${why}`, next });
+  }
+  return [...problems, ...(directory.own === undefined ? [] : directory.publications().flatMap((each) => problemsOf(each, directory, gateway)))];
+}
+
+function problemsOf(publication: Publication, directory: Directory, gateway: Gateway): Problem[] {
+  const { name, address, service, backends } = publication;
+  const problems: Problem[] = [];
+  const add = (code: string, text: string, next: string): void => void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, next });
+  const reasons = (key: string): string =>
+    directory
+      .online()
+      .flatMap(({ node, obstacles }) => (Object.hasOwn(obstacles, key) ? [`${gateway.networks.nameOf(node)}: ${obstacles[key] ?? ''}`] : []))
+      .join('; ') || 'its nodes are offline';
+  const holder = gateway.names.holderOf(`${name}.local`);
+  if (holder !== undefined) add('NAME_CONFLICT', `${name}.local is taken by the device at ${holder}`, 'Rename that device, or publish under another name.');
+  if (directory.candidates(publication).length === 0)
+    add('NAME_UNSERVED', `no node answers for ${name}.local (${reasons(name)})`, 'Remove the cause on one node.');
+  else if (service === null && backends[0]?.state === 'failing')
+    add('NAME_UNSERVED', `${name}.local is off: ${backends[0].detail}`, `Or run \`robonet name remove ${name}\`.`);
+  else if (address !== undefined && directory.candidates(publication, address).length === 0)
+    add('NAME_UNSERVED', `no node can hold ${address} (${reasons(address)})`, 'Remove the cause on one node, or choose another --address.');
+  else if (address !== undefined && gateway.addresses.get(address)?.lacksQuorum === true)
+    add('NAME_UNSERVED', `no node holds ${address}, because most voters do not answer`, 'Bring the voters online, and upgrade older ones.');
+  return problems;
+}

@@ -1,0 +1,12 @@
+/** A shell on any node, and port forwarding from this computer. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const terminal: Feature = {
+  name: 'terminal',
+  requires: ['approvals', 'services', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  service: () => import('./service.ts'),
+};

@@ -1,0 +1,106 @@
+/** The terminal feature inside the running agent. */
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { pipeline } from 'node:stream/promises';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { describePrincipal } from '#agent/platform/principal.ts';
+import { findAccount } from '#agent/platform/sandbox/accounts.ts';
+import { driveTerminal, inTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { DAY, HOUR } from '#core/time/time.ts';
+import { errors } from './contract.ts';
+
+const SHELLS_MAX = 16;
+const CONNECTIONS_MAX = 256;
+const SHELL_MS_MAX = 7 * DAY;
+
+/** A system account's login shell may be nologin or missing. */
+const LOGIN = `SHELL=$(getent passwd "$USER" | cut -d: -f7)
+case $USER:$SHELL in robonet-task:* | *: | */nologin | */false) SHELL=$(command -v bash || echo /bin/sh);; esac
+export SHELL; cd 2>/dev/null
+[ $# -gt 0 ] && exec "$@"; exec "$SHELL" -l`;
+
+export function start(platform: Platform): Service<'terminal'> {
+  const { workloads, authority, members, clock } = platform;
+  /** By the digest of a token that only the requester has. */
+  const grants = new Map<string, { readonly user: string; readonly from: string; readonly until: number }>();
+  const recordedAt = new Map<string, number>();
+  const open = { shells: 0, connections: 0 };
+  const refused = (text: string): Fault => new Fault(errors['RN-TERMINAL-001'], `${members.self().name}: ${text}`);
+  const admit = (kind: keyof typeof open, max: number): void => {
+    const refusal = workloads.refusal();
+    if (refusal !== null) throw refused(refusal);
+    if (open[kind] >= max) throw refused(`it has ${String(max)} open ${kind}`);
+  };
+  const redeem = (token: string, from: string): string => {
+    const digest = createHash('sha256').update(token).digest('hex');
+    const grant = grants.get(digest);
+    if (grant?.from !== from || grant.until < clock.now().mono) throw refused('this shell is not approved, or its approval was used');
+    grants.delete(digest);
+    return grant.user;
+  };
+  return {
+    api: {
+      'terminal.open': ({ node, ...shell }, { principal, signal, body }) =>
+        platform.as(principal).streams.open(node, 'terminal.shell', shell, { signal, upload: readTerminalInput(body) }),
+      'terminal.forward': ({ node, port }, { principal, signal, body }) =>
+        platform.as(principal).streams.open(node, 'terminal.connect', { port }, { signal, upload: body }),
+    },
+    streams: {
+      async *'terminal.shell'({ command, term, token, ...size }, { from, principal, signal, upload }) {
+        admit('shells', SHELLS_MAX);
+        const user = token === undefined ? undefined : redeem(token, from);
+        const what = `a shell ${user === undefined ? 'in the sandbox' : `as ${user}`}`;
+        const execution = (await workloads.launcher())({
+          kind: 'task',
+          name: `shell of ${principal.name}`,
+          principal,
+          id: randomBytes(16).toString('hex'),
+          command: inTerminal(['/bin/sh', '-c', LOGIN, 'sh', ...command], size),
+          environment: { TERM: term, LANG: 'C.UTF-8' },
+          timeoutMs: SHELL_MS_MAX,
+          memoryBytes: null,
+          grant: user === undefined ? undefined : { user },
+          hasInput: true,
+        });
+        const data = { user: user ?? null, command: command.join(' ').slice(0, 200) };
+        authority.record(principal, { code: 'SHELL_OPENED', text: `${what} was opened`, data });
+        open.shells += 1;
+        try {
+          yield* driveTerminal(execution, upload, signal);
+        } finally {
+          open.shells -= 1;
+          authority.record(principal, { code: 'SHELL_CLOSED', severity: 'info', text: `${what} was closed`, data });
+        }
+      },
+      async *'terminal.connect'({ port }, { principal, signal, upload }) {
+        admit('connections', CONNECTIONS_MAX);
+        const socket = connect({ host: '127.0.0.1', port, signal, allowHalfOpen: true, noDelay: true });
+        open.connections += 1;
+        try {
+          await once(socket, 'connect').catch(() => Promise.reject(refused(`nothing listens on port ${String(port)}`)));
+          const [key, { mono }] = [`${describePrincipal(principal)} ${String(port)}`, clock.now()];
+          if (mono - (recordedAt.get(key) ?? -Infinity) > HOUR) {
+            recordedAt.set(key, mono);
+            authority.record(principal, { code: 'PORT_FORWARDED', severity: 'info', text: `port ${String(port)} was forwarded` });
+          }
+          // The pipeline destroys the socket with its error, which the loop below then throws.
+          pipeline(upload, socket).catch(() => undefined);
+          yield* socket as AsyncIterable<Buffer>;
+        } finally {
+          open.connections -= 1;
+          socket.destroy();
+        }
+      },
+    },
+    operations: {
+      'terminal.grant-shell': ({ user, digest }, { from }) => {
+        findAccount(user);
+        for (const [key, { until }] of grants) if (until < clock.now().mono) grants.delete(key);
+        grants.set(digest, { user, from, until: clock.now().mono + HOUR });
+        return `granted one shell as ${user}`;
+      },
+    },
+  };
+}
