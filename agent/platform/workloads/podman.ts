@@ -5,7 +5,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import { IMAGE_REPOSITORY, localImage } from '../containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
-import { type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';
+import { carryOut, type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
@@ -58,10 +58,28 @@ export function taskInContainer(task: SandboxCommand, { digest, needsFolder }: N
     ...Object.entries(task.environment).map(([name, value]) => `--env=${name}=${value}`),
     ...['--', localImage(digest), ...(needsFolder ? wordsOf(task) : task.command)],
   ];
+  // In a unit of its own, because stopping a task kills everything in the task's unit.
+  const removal = systemdRun({
+    description: 'roboNet removal of a container',
+    mode: 'detached',
+    command: ['podman', 'rm', '--force', '--ignore', '--time=0', id],
+  });
   const properties = [
     ...['Delegate=yes', 'KillMode=mixed', 'CPUWeight=20', 'OOMPolicy=continue'],
     `RuntimeMaxSec=${String(task.timeoutMs + SANDBOX_LIMITS.graceMs + 5 * SECOND)}ms`,
-    `ExecStopPost=/bin/sh -c "podman rm --force --ignore --time=0 ${id} >/dev/null 2>&1"`,
+    `ExecStopPost=-${removal.map((word) => `"${word}"`).join(' ')}`,
   ];
-  return attachedUnit({ name: `${id}.service`, description: 'a command of the mesh', properties, command }, undefined);
+  const unit = attachedUnit({ name: `${id}.service`, description: 'a command of the mesh', properties, command }, undefined);
+  let wasStopped = false;
+  return {
+    ...unit,
+    stop: (group) => {
+      wasStopped = true;
+      unit.stop(group);
+    },
+    cleanUp: () => {
+      unit.cleanUp();
+      if (wasStopped) carryOut(removal);
+    },
+  };
 }
