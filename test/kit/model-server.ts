@@ -41,6 +41,7 @@ export async function startModelServer(options: ModelOptions = {}, port = 0) {
     if (options.isLoading === true) return reply(503, { error: { message: 'Loading model' } });
     if (request.url === '/props') return reply(200, { total_slots: slots });
     if (request.url === '/v1/models') return reply(200, { data: [{ id: model, owned_by: owner, meta: { n_ctx: CONTEXT_TOKENS, n_params: parameters } }] });
+    if (request.method === 'GET') return reply(404, { error: { message: 'File Not Found' } });
     const answer = async (chat: Chat): Promise<void> => {
       const prompt = chat.messages.findLast(({ role }) => role === 'user')?.content ?? '';
       if (prompt.length > 4 * CONTEXT_TOKENS) return reply(400, { error: { message: 'too long', type: 'exceed_context_size_error' } });

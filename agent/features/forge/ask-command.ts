@@ -51,14 +51,29 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
     output.note((isMidLine ? '\n' : '') + output.notePalette.dim(printable(text)));
     isMidLine = false;
   };
+  // Text in a file or pipe cannot be taken back, so it is held until the end if a failover would start again.
+  let [holds, held, hasWritten] = [false, '', false];
+  const write = (text: string): void => output.passOn('stdout', Buffer.from(withoutControls(text)));
   for await (const event of clientFor(invocation).stream('forge.chat', input, { signal })) {
-    if (event.kind === 'done') return finish(event.answer, context);
+    if (event.kind === 'done') {
+      write(held);
+      return finish(event.answer, context);
+    }
     if (event.kind === 'waiting') note(`Waiting: ${event.reason}.`);
-    else if (event.kind === 'start') note(`${event.model} on ${event.node}:`);
-    else if (event.kind === 'failover') note(`[${event.why}; the answer ${event.restarts ? 'starts again' : 'continues'}]`);
-    else if (!event.isReasoning) {
-      output.passOn('stdout', Buffer.from(withoutControls(event.text)));
+    else if (event.kind === 'start') {
+      note(`${event.model} on ${event.node}:`);
+      holds ||= event.canContinue !== true;
+    } else if (event.kind === 'failover') {
+      if (event.restarts && hasWritten)
+        throw new Fault(errors['RN-FORGE-006'], `${event.why}, and no other striker can continue the answer`, { next: 'Ask again.' });
+      note(`[${event.why}; the answer ${event.restarts ? 'starts again' : 'continues'}]`);
+      if (event.restarts) held = '';
+    } else if (event.isReasoning) holds = true;
+    else if (holds && !output.interactive) held += event.text;
+    else {
+      write(event.text);
       isMidLine = output.interactive;
+      hasWritten = !output.interactive && !output.json;
     }
   }
   throw new Fault(errors['RN-FORGE-006'], 'the answer broke off');

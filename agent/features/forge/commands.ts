@@ -22,7 +22,7 @@ const strikerOptions: readonly OptionSpec[] = [
   dryRunOption,
 ];
 const questionOptions: readonly OptionSpec[] = [
-  { flags: '--model <name>', text: 'only this model (default: any)' },
+  { flags: '--model <name>', text: "only this model (default: any striker's default model)" },
   on('only the strikers of this node'),
   { flags: '--system <text>', text: 'instructions for the model' },
   { flags: '--temperature <number>', text: 'from 0 (repeatable) to 2', parse: parseAmount },
@@ -43,6 +43,8 @@ const verbs: readonly VerbSpec[] = [
     arguments: [{ form: '<url>', text: 'as the node reaches it' }],
     options: [
       { flags: '--key-file <file>', text: "the server's API key; - for standard input" },
+      { flags: '--model <name>', text: 'answers when no model is named (default: the newest local one now; later ones do not replace it)' },
+      { flags: '--embedding-model <name>', text: 'the same for embeddings' },
       { flags: '--speed <tokens>', text: 'expected tokens a second; a lower measurement is noted', parse: parseAmount },
       ...strikerOptions,
     ],
@@ -85,7 +87,7 @@ const verbs: readonly VerbSpec[] = [
     arguments: [{ form: '<prompt...>', text: 'the question' }],
     options: [
       { flags: '--file <file>', text: 'append this text to the prompt; - for standard input' },
-      { flags: '--private', text: 'only nodes that are trusted with private prompts' },
+      { flags: '--private', text: 'only local models, on nodes that are trusted with private prompts' },
       { flags: '--jury <size>', text: 'ask this many strikers and compare their answers', parse: parseCount },
       ...questionOptions,
     ],

@@ -22,6 +22,8 @@ export const strikerConfig = z.object({
   tokensPerSecond: z.number().positive().optional(),
   slots: count.max(256).optional(),
   watts: z.number().positive().optional(),
+  /** The models that answer when none is named. Recorded at the first probe, so that a new model does not replace them. */
+  defaults: z.object({ chat: z.string().max(300).optional(), embedding: z.string().max(300).optional() }).optional(),
   /** The stored model file of a server that `forge serve` started. */
   file: z.object({ name: z.string(), version: z.string(), size: z.int() }).optional(),
 });
@@ -32,6 +34,10 @@ const modelReport = z.object({
   contextTokens: count,
   parameters: z.number().nullable(),
   tokensPerSecond: z.number().positive().nullable().describe('measured; null until the model has answered'),
+  isRemote: z.boolean().optional().describe('it runs outside the local network, and gets no private prompts'),
+  canChat: z.boolean().optional().describe('absent if the server does not say'),
+  canEmbed: z.boolean().optional(),
+  isDefault: z.boolean().optional().describe('it answers when no model is named'),
 });
 export type ModelReport = z.infer<typeof modelReport>;
 
@@ -39,6 +45,7 @@ export const strikerReport = z.object({
   name: strikerName,
   state: z.enum(['ready', 'loading', 'down']),
   isLlamaCpp: z.boolean().describe('such a server can continue a partial answer, and refuses an overlong prompt'),
+  isOllama: z.boolean().optional().describe('its node refuses an overlong prompt'),
   models: z.array(modelReport).max(LIMITS.modelsMax),
   slots: count,
   load: z.int().min(0).describe('running and waiting requests'),
@@ -85,6 +92,7 @@ export type Question = Readonly<z.infer<typeof question>>;
 
 export const answer = z.object({
   text: z.string(),
+  reasoning: z.string().optional(),
   toolCalls: z.array(toolCall).describe('proposals; roboNet never runs them'),
   finishReason: z.string().describe('`stop`, `tool_calls`, or the limit that ended it: `length`, `time` or `energy`'),
   node: z.string(),
@@ -99,7 +107,8 @@ export type Answer = z.infer<typeof answer>;
 
 export type ChatEvent =
   | { readonly kind: 'waiting'; readonly reason: string }
-  | { readonly kind: 'start'; readonly node: string; readonly model: string }
+  /** With `canContinue`, a failover can usually keep the text so far. */
+  | { readonly kind: 'start'; readonly node: string; readonly model: string; readonly canContinue?: boolean }
   | { readonly kind: 'text'; readonly text: string; readonly isReasoning: boolean }
   /** With `restarts`, the text so far is void. */
   | { readonly kind: 'failover'; readonly why: string; readonly restarts: boolean }
@@ -122,9 +131,15 @@ export const endpointView = endpointStatusSchema.extend({ key: z.string().nullab
 
 const days = z.int().min(1).max(400).default(30);
 const progress = z.object({ kind: z.literal('progress'), ahead: z.int().nullable().describe('null once the request has a slot') });
-const workerEvent = z.union([answerPart, progress, z.object({ kind: z.literal('embeddings'), response: embeddingResponse })]);
+const workerEvent = z.union([
+  answerPart,
+  progress,
+  z.object({ kind: z.literal('receiving') }),
+  z.object({ kind: z.literal('embeddings'), response: embeddingResponse }),
+]);
 export type WorkerEvent = z.infer<typeof workerEvent>;
-const work = z.union([z.object({ striker: strikerName, chat: chatRequest }), z.object({ striker: strikerName, embed: embeddingRequest })]);
+const target = z.object({ striker: strikerName, isPrivate: z.boolean().optional() });
+export const work = z.union([target.extend({ chat: chatRequest }), target.extend({ embed: embeddingRequest })]);
 export type Work = z.infer<typeof work>;
 
 export const contract = {
@@ -191,6 +206,13 @@ export const contract = {
   },
   streams: {
     'forge.work': { summary: 'Run one request on a striker of this node.', access: 'work', input: work, output: workerEvent },
+    'forge.work-large': {
+      summary: 'The same for a request that is uploaded as JSON.',
+      access: 'work',
+      input: z.object({}),
+      upload: 'bytes',
+      output: workerEvent,
+    },
   },
   settings: z.object({
     daily_tokens: z

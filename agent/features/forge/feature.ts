@@ -7,7 +7,7 @@ import { ENDPOINT_NAME, STRIKERS_FILE } from './names.ts';
 export const forge: Feature = {
   name: 'forge',
   requires: ['objects', 'pools', 'services', 'status'],
-  exports: ['names.ts', 'server-client.ts'],
+  exports: ['names.ts', 'models.ts', 'server-client.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -5,8 +5,16 @@ export const FORGE_LIMITS = {
   strikersMax: 16,
   /** Models listed for one server. */
   modelsMax: 100,
-  /** One request as JSON; a larger one is refused. */
+  /** The text of one chat request, and what is sent to a striker's node in one message. */
   requestBytesMax: 1024 * 1024,
+  /** One request to the endpoint, with its images or all its embedding inputs. */
+  bodyBytesMax: 32 * 1024 * 1024,
+  /** Inputs of one embedding request, as at OpenAI. */
+  embeddingInputsMax: 2_048,
+  /** They are sent to the server in slices of this many. */
+  embeddingSliceInputs: 16,
+  /** Assumed where a server cannot count a prompt's tokens. */
+  bytesPerToken: 3,
   /** One response of a model server that is not streamed, or one event of a stream. */
   responseBytesMax: 1536 * 1024,
   /** Requests that wait for one striker; more are refused. */
@@ -19,6 +27,10 @@ export const FORGE_LIMITS = {
   firstTokenMsMax: 10 * MINUTE,
   /** An answer that pauses this long counts as broken. */
   stallMsMax: 30 * SECOND,
+  /** The same for a request with tools, if the server sends a call only when it is complete. */
+  toolCallMsMax: 20 * MINUTE,
+  /** A silent stream to an API client gets a comment this often, so that the client keeps waiting. */
+  commentMs: 15 * SECOND,
   /** A striker's node reports this often during a request. */
   keepAliveMs: SECOND,
   /** A request moves to another striker when its node has been silent this long. */

@@ -5,6 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { isNamed, serves } from './models.ts';
 import { STRIKER_SKILL, STRIKERS_FILE } from './names.ts';
 import { Striker, within } from './striker.ts';
 
@@ -29,19 +30,27 @@ export class LocalStrikers {
     return striker;
   }
 
-  /** Replaces a striker of the same name. */
-  async add(config: StrikerConfig, isDryRun: boolean): Promise<StrikerReport> {
+  /** Replaces a striker of the same name, and keeps its default models unless others are given. */
+  async add(given: StrikerConfig, isDryRun: boolean): Promise<StrikerReport> {
+    const earlier = this.#strikers.get(given.name)?.config;
+    const chosen = Object.fromEntries(Object.entries(given.defaults ?? {}).filter(([, name]) => name !== undefined));
+    const config = { ...given, defaults: { ...(earlier?.url === given.url && earlier.defaults), ...chosen } };
     const others = this.all.map((striker) => striker.config).filter(({ name }) => name !== config.name);
     const twin = others.find(({ url }) => url === config.url);
     if (twin !== undefined) throw new Fault(errors['RN-FORGE-007'], `${config.url} is already registered as ${twin.name}`, { next: 'Remove that first.' });
     if (others.length >= LIMITS.strikersMax) throw new Fault(errors['RN-FORGE-007'], `a node has at most ${String(LIMITS.strikersMax)} strikers`);
     const trial = new Striker(config);
     if (config.file === undefined) await trial.check();
+    for (const purpose of trial.report.state === 'ready' ? (['chat', 'embedding'] as const) : []) {
+      const name = given.defaults?.[purpose];
+      if (name !== undefined && !trial.report.models.some((model) => isNamed(model, name) && serves(model, purpose)))
+        throw new Fault(errors['RN-FORGE-002'], `${config.url} has no ${purpose} model '${name}'`);
+    }
     if (trial.failure?.code === 'RN-FORGE-004' || trial.failure === undefined) {
       if (isDryRun) return trial.report;
-      this.#save([...others, config]);
+      this.#save([...others, trial.config]);
       this.#strikers.get(config.name)?.stop();
-      await within(this.#start(config), LIMITS.probeMs);
+      await within(this.#start(trial.config), LIMITS.probeMs);
       return this.find(config.name).report;
     }
     const next = `Start the server, and give its URL as ${this.#platform.members.self().name} reaches it.`;
@@ -76,7 +85,15 @@ export class LocalStrikers {
   #start(config: StrikerConfig): Promise<void> {
     const striker = new Striker(config);
     this.#strikers.set(config.name, striker);
-    return striker.watch(() => this.#announce());
+    let saved = config;
+    return striker.watch(() => {
+      this.#announce();
+      if (striker.config !== saved)
+        void this.#platform.health.loop('saving the default models').run(() => {
+          this.#save(this.all.map((each) => each.config));
+          saved = striker.config;
+        });
+    });
   }
 
   #announce(): void {

@@ -11,6 +11,20 @@ export const chatRequest = z.looseObject({
 });
 export type ChatRequest = z.infer<typeof chatRequest>;
 
+/** `/v1/completions` travels as a chat whose messages, joined, are the prompt. This field marks it, and holds the suffix. */
+export const COMPLETION = 'robonet_completion';
+
+export const completionRequest = chatRequest.omit({ messages: true }).extend({
+  prompt: z.union([z.string(), z.tuple([z.string()])], { error: 'expected one prompt as text' }),
+  suffix: z.string().nullish(),
+  echo: z.literal(false).nullish(),
+});
+
+/** Bytes as JSON, without images, which are not tokenised as text. */
+export function textLength(value: unknown): number {
+  return Buffer.byteLength(JSON.stringify(value, (key, each: unknown) => (key === 'image_url' || key === 'input_audio' ? undefined : each)));
+}
+
 export const embeddingRequest = z.looseObject({ model: z.string().max(300).optional(), input: z.union([z.string(), z.array(z.unknown()).min(1)]) });
 export type EmbeddingRequest = z.infer<typeof embeddingRequest>;
 
@@ -29,7 +43,9 @@ const tokenCounts = z.object({ prompt_tokens: z.int().min(0), completion_tokens:
 
 /** One event of a stream, or a whole response. */
 export const serverChunk = z.object({
-  choices: z.array(z.object({ delta: delta.optional(), message: delta.optional(), finish_reason: z.string().nullish() })).default([]),
+  choices: z
+    .array(z.object({ delta: delta.optional(), message: delta.optional(), text: z.string().nullish(), finish_reason: z.string().nullish() }))
+    .default([]),
   usage: tokenCounts.nullish(),
   error: z.unknown().optional(),
 });

@@ -1,7 +1,7 @@
-/** The OpenAI-compatible endpoint: models, chat and embeddings. */
+/** The OpenAI-compatible endpoint: models, chat, completions, responses and embeddings. */
 import { randomUUID } from 'node:crypto';
 import { type Context, Hono } from 'hono';
-import { streamSSE } from 'hono/streaming';
+import { type SSEMessage, streamSSE } from 'hono/streaming';
 import type * as z from 'zod';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { bearerOf } from '#agent/platform/http/guards.ts';
@@ -12,7 +12,8 @@ import type { Answer, ChatEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { chatRequest, embeddingRequest } from './messages.ts';
+import { type ChatRequest, chatRequest, COMPLETION, completionRequest, embeddingRequest } from './messages.ts';
+import { chatOf, type ResponseEvent, responsesRequest, ResponseWriter } from './responses-api.ts';
 import type { Router, Routing } from './router.ts';
 
 type Status = 400 | 403 | 404 | 429 | 500 | 503;
@@ -41,6 +42,11 @@ export function application(router: Router, directory: Directory, userOf: (key: 
     const ids = new Set(directory.list().strikers.flatMap((striker) => (striker.state === 'down' ? [] : striker.models.map(({ id }) => id))));
     return [...ids].sort().map((id) => ({ id, object: 'model', created: 0, owned_by: 'robonet' }));
   };
+  const whole = async (c: Context<HttpEnv>, request: ChatRequest): Promise<Answer> => {
+    const answer = await router.answer(request, routingOf(c));
+    c.header('x-robonet-node', answer.node);
+    return answer;
+  };
   const app = new Hono<HttpEnv>();
   app.get('/v1/models', async (c) => c.json({ object: 'list', data: await models() }));
   app.get('/v1/models/:id{.+}', async (c) => {
@@ -51,37 +57,52 @@ export function application(router: Router, directory: Directory, userOf: (key: 
   app.post('/v1/embeddings', async (c) => c.json(await router.embed(await bodyOf(c, embeddingRequest), routingOf(c))));
   app.post('/v1/chat/completions', async (c) => {
     const { stream, stream_options: options, ...request } = await bodyOf(c, chatRequest);
-    const head = { id: `chatcmpl-${randomUUID()}`, created: Math.floor(Date.now() / 1_000) };
-    if (stream !== true) {
-      const answer = await router.answer(request, routingOf(c));
-      c.header('x-robonet-node', answer.node);
-      const message = { role: 'assistant', content: answer.text, ...(answer.toolCalls.length > 0 && { tool_calls: answer.toolCalls }) };
-      const choices = [{ index: 0, message, finish_reason: answer.finishReason }];
-      return c.json({ ...head, object: 'chat.completion', model: answer.model, choices, usage: usageOf(answer) });
+    const head = { id: `chatcmpl-${randomUUID()}`, created: nowInSeconds() };
+    if (stream === true) {
+      let chunks = 0;
+      const chunksFor = (event: ChatEvent): readonly object[] => chunksOf(event, chunks++ === 0 ? { role: 'assistant' } : {});
+      return streamed(c, router.chat(request, routingOf(c)), chunkFormat({ ...head, object: 'chat.completion.chunk' }, options, chunksFor));
     }
-    const events = router.chat(request, routingOf(c));
-    // The status is sent with the first output, so that errors before it get their own.
-    let origin = { node: '', model: '' };
-    let first = await events.next();
-    for (; first.done !== true && first.value.kind !== 'text' && first.value.kind !== 'done'; first = await events.next())
-      if (first.value.kind === 'start') origin = first.value;
-    c.header('x-robonet-node', origin.node);
-    const wantsUsage = (options as { include_usage?: unknown } | null | undefined)?.include_usage === true;
-    return streamSSE(c, async (sse) => {
-      const send = (chunk: object): Promise<void> =>
-        sse.writeSSE({ data: JSON.stringify({ ...head, object: 'chat.completion.chunk', model: origin.model, ...chunk }) });
-      try {
-        let role: object = { role: 'assistant' };
-        for (let next = first; next.done !== true; next = await events.next(), role = {})
-          for (const chunk of chunksOf(next.value, role, wantsUsage)) await send(chunk);
-        await sse.writeSSE({ data: '[DONE]' });
-      } catch (error) {
-        await sse.writeSSE({ data: JSON.stringify(failureOf(error).body) });
-      }
+    const answer = await whole(c, request);
+    const message = {
+      role: 'assistant',
+      content: answer.text,
+      ...reasoningOf(answer.reasoning),
+      ...(answer.toolCalls.length > 0 && { tool_calls: answer.toolCalls }),
+    };
+    const choices = [{ index: 0, message, finish_reason: answer.finishReason }];
+    return c.json({ ...head, object: 'chat.completion', model: answer.model, choices, usage: usageOf(answer) });
+  });
+  app.post('/v1/completions', async (c) => {
+    const { stream, stream_options: options, prompt, suffix, ...rest } = await bodyOf(c, completionRequest);
+    const request = { ...rest, messages: [{ role: 'user', content: String(prompt) }], [COMPLETION]: suffix ?? '' };
+    const head = { id: `cmpl-${randomUUID()}`, created: nowInSeconds(), object: 'text_completion' };
+    const chunk = (text: string, finishReason: string | null): object => ({ choices: [{ index: 0, text, logprobs: null, finish_reason: finishReason }] });
+    const chunksFor = (event: ChatEvent): object[] =>
+      event.kind === 'done' ? [chunk('', event.answer.finishReason)] : event.kind === 'text' && !event.isReasoning ? [chunk(event.text, null)] : [];
+    if (stream === true) return streamed(c, router.chat(request, routingOf(c)), chunkFormat(head, options, chunksFor));
+    const answer = await whole(c, request);
+    return c.json({ ...head, model: answer.model, ...chunk(answer.text, answer.finishReason), usage: usageOf(answer) });
+  });
+  app.post('/v1/responses', async (c) => {
+    const request = await bodyOf(c, responsesRequest);
+    const writer = new ResponseWriter(request, nowInSeconds());
+    if (request.stream !== true) return c.json(writer.whole(await whole(c, chatOf(request))) as object);
+    const message = (event: ResponseEvent): SSEMessage => ({ event: event.type, data: JSON.stringify(event) });
+    return streamed(c, router.chat(chatOf(request), routingOf(c)), {
+      messagesOf: (event, model) => writer.events(event, model).map(message),
+      failure: ({ error }) => message(writer.failure(error)),
     });
   });
   app.notFound((c) =>
-    c.json(errorBody(404, `${c.req.method} ${c.req.path} is not supported; use /v1/models, /v1/chat/completions or /v1/embeddings`, 'unknown_url'), 404),
+    c.json(
+      errorBody(
+        404,
+        `${c.req.method} ${c.req.path} is not supported; use /v1/models, /v1/chat/completions, /v1/completions, /v1/responses or /v1/embeddings`,
+        'unknown_url',
+      ),
+      404,
+    ),
   );
   app.onError((error, c) => {
     const { status, body } = failureOf(error);
@@ -90,7 +111,7 @@ export function application(router: Router, directory: Directory, userOf: (key: 
   });
   return {
     handler: app,
-    bodyBytesMax: LIMITS.requestBytesMax,
+    bodyBytesMax: LIMITS.bodyBytesMax,
     authenticate: ({ headers }) => userOf(bearerOf(headers)) !== undefined,
     formatError: ({ status, message }) => ({
       type: 'application/json',
@@ -99,39 +120,84 @@ export function application(router: Router, directory: Directory, userOf: (key: 
   };
 }
 
-function chunksOf(event: ChatEvent, role: object, wantsUsage: boolean): readonly object[] {
+interface StreamFormat {
+  messagesOf(event: ChatEvent, model: string): readonly SSEMessage[];
+  failure(body: ErrorBody): SSEMessage;
+}
+
+/** The status is sent with the first output, so that errors before it get their own. */
+async function streamed(c: Context<HttpEnv>, events: AsyncGenerator<ChatEvent>, format: StreamFormat): Promise<Response> {
+  let origin = { node: '', model: '' };
+  let first = await events.next();
+  for (; first.done !== true && first.value.kind !== 'text' && first.value.kind !== 'done'; first = await events.next())
+    if (first.value.kind === 'start') origin = first.value;
+  c.header('x-robonet-node', origin.node);
+  return streamSSE(c, async (sse) => {
+    const comments = setInterval(() => void sse.write(': waiting\n\n'), LIMITS.commentMs);
+    try {
+      for (let next = first; next.done !== true; next = await events.next()) {
+        for (const message of format.messagesOf(next.value, origin.model)) await sse.writeSSE(message);
+        comments.refresh();
+      }
+    } catch (error) {
+      await sse.writeSSE(format.failure(failureOf(error).body));
+    } finally {
+      clearInterval(comments);
+    }
+  });
+}
+
+function chunkFormat(head: object, options: unknown, chunksFor: (event: ChatEvent) => readonly object[]): StreamFormat {
+  const wantsUsage = (options as { include_usage?: unknown } | null | undefined)?.include_usage === true;
+  return {
+    messagesOf: (event, model) => {
+      const chunks = [...chunksFor(event), ...(event.kind === 'done' && wantsUsage ? [{ choices: [], usage: usageOf(event.answer) }] : [])];
+      return [...chunks.map((chunk) => ({ data: JSON.stringify({ ...head, model, ...chunk }) })), ...(event.kind === 'done' ? [{ data: '[DONE]' }] : [])];
+    },
+    failure: (body) => ({ data: JSON.stringify(body) }),
+  };
+}
+
+const nowInSeconds = (): number => Math.floor(Date.now() / 1_000);
+
+/** Ollama's clients read the first field, and those of llama.cpp the second. */
+const reasoningOf = (text: string | undefined): object => (text === undefined ? {} : { reasoning: text, reasoning_content: text });
+
+function chunksOf(event: ChatEvent, role: object): readonly object[] {
   const chunk = (delta: object, finishReason: string | null = null): object => ({
     choices: [{ index: 0, delta: { ...role, ...delta }, finish_reason: finishReason }],
   });
-  if (event.kind === 'text') return [chunk(event.isReasoning ? { reasoning_content: event.text } : { content: event.text })];
+  if (event.kind === 'text') return [chunk(event.isReasoning ? reasoningOf(event.text) : { content: event.text })];
   if (event.kind !== 'done') return [];
   const { toolCalls, finishReason } = event.answer;
-  return [
-    ...(toolCalls.length === 0 ? [] : [chunk({ tool_calls: toolCalls.map((call, index) => ({ index, ...call })) })]),
-    chunk({}, finishReason),
-    ...(wantsUsage ? [{ choices: [], usage: usageOf(event.answer) }] : []),
-  ];
+  return [...(toolCalls.length === 0 ? [] : [chunk({ tool_calls: toolCalls.map((call, index) => ({ index, ...call })) })]), chunk({}, finishReason)];
 }
 
 function usageOf({ promptTokens, completionTokens }: Answer): object {
   return { prompt_tokens: promptTokens, completion_tokens: completionTokens, total_tokens: promptTokens + completionTokens };
 }
 
-async function bodyOf<Body>({ req }: Context<HttpEnv>, schema: z.ZodType<Body>): Promise<Body> {
+async function bodyOf<Body>({ req, env }: Context<HttpEnv>, schema: z.ZodType<Body>): Promise<Body> {
   const json: unknown = await req.json().catch((error: unknown) => {
     throw error instanceof SyntaxError ? new Fault(errors['RN-FORGE-007'], 'the body is not JSON') : error;
   });
+  // From here on the client is silent for as long as the model takes.
+  env.incoming.socket.setTimeout(0);
   const checked = check(schema, json, 'body');
   if (checked.kind === 'valid') return checked.value;
   throw new Fault(errors['RN-FORGE-007'], checked.problem);
 }
 
-function failureOf(error: unknown): { readonly status: Status; readonly body: object } {
+function failureOf(error: unknown): { readonly status: Status; readonly body: ErrorBody } {
   if (!isFault(error)) return { status: 500, body: errorBody(500, String(error), null) };
   const [status, code] = STATUSES[error.code] ?? [503, error.code];
   return { status, body: errorBody(status, `${error.message}. ${error.next}`, code) };
 }
 
-function errorBody(status: number, message: string, code: string | null): object {
+interface ErrorBody {
+  readonly error: object;
+}
+
+function errorBody(status: number, message: string, code: string | null): ErrorBody {
   return { error: { message, type: status >= 500 ? 'server_error' : status === 429 ? 'rate_limit_error' : 'invalid_request_error', param: null, code } };
 }

@@ -1,9 +1,13 @@
 /** Finds out what a model server really offers. */
+import { lookup } from 'node:dns/promises';
+import { BlockList, isIPv6 } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ModelReport, StrikerConfig } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import type { Ollama } from './ollama.ts';
 import { fetchJson, streamChat } from './server-client.ts';
 
 const size = z.number().positive().nullish().catch(null);
@@ -13,15 +17,30 @@ const modelList = z.object({
   ),
 });
 const llamaProperties = z.object({ total_slots: z.int().min(1) });
+const PRIVATE_NETWORKS = [
+  '0.0.0.0/8',
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '::/127',
+  'fc00::/7',
+  'fe80::/10',
+];
 const SPEED_TEST = { messages: [{ role: 'user', content: 'Count from 1 to 50.' }], max_tokens: 24, temperature: 0 };
 
 export interface ServerFacts {
   readonly isLlamaCpp: boolean;
+  readonly isOllama: boolean;
+  /** The server itself is outside the local network. */
+  readonly isRemote: boolean;
   readonly models: readonly Omit<ModelReport, 'tokensPerSecond'>[];
   readonly slots: number;
 }
 
-export async function probe(config: StrikerConfig): Promise<ServerFacts> {
+export async function probe(config: StrikerConfig, ollama: Ollama): Promise<ServerFacts> {
   const signal = AbortSignal.timeout(LIMITS.probeMs);
   const { data } = modelList.safeParse(await fetchJson(config, 'models', undefined, signal)).data ?? {};
   if (data === undefined || data.length === 0) throw new Fault(errors['RN-FORGE-006'], `${config.url} lists no models`);
@@ -32,7 +51,21 @@ export async function probe(config: StrikerConfig): Promise<ServerFacts> {
     contextTokens: Math.ceil(meta?.n_ctx ?? length ?? config.contextTokens ?? LIMITS.contextTokensDefault),
     parameters: meta?.n_params ?? null,
   }));
-  return { isLlamaCpp, models, slots: properties?.total_slots ?? config.slots ?? 1 };
+  const described = isLlamaCpp ? undefined : await ollama.describe(models, signal);
+  const slots = properties?.total_slots ?? config.slots ?? 1;
+  return { isLlamaCpp, isOllama: described !== undefined, isRemote: !(await isOnLocalNetwork(config.url)), models: described ?? models, slots };
+}
+
+/** Whether all its addresses are private, or in a subnet of this node. */
+async function isOnLocalNetwork(url: string): Promise<boolean> {
+  const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
+  const own = Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []));
+  const local = new BlockList();
+  for (const [address = '', bits] of [...PRIVATE_NETWORKS, ...own].map((cidr) => cidr.split('/'))) local.addSubnet(address, Number(bits), familyOf(address));
+  const addresses = await lookup(new URL(url).hostname.replaceAll(/[[\]]/g, ''), { all: true }).catch((cause: unknown) => {
+    throw new Fault(errors['RN-FORGE-006'], `${url}: its name cannot be resolved`, { cause });
+  });
+  return addresses.every(({ address }) => local.check(address, familyOf(address)));
 }
 
 /** Tokens per second; undefined for a model that does not chat. */
@@ -63,7 +96,7 @@ export class SpeedMeter {
 }
 
 /** Where the owner's figures differ from the server's. */
-export function corrections(config: StrikerConfig, [model]: readonly ModelReport[]): readonly string[] {
+export function corrections(config: StrikerConfig, model: ModelReport | undefined): readonly string[] {
   const { contextTokens = 0, tokensPerSecond = 0 } = config;
   if (model === undefined) return [];
   const speed = model.tokensPerSecond ?? Infinity;

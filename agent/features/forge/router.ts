@@ -6,7 +6,7 @@ import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent 
 import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import type { AnswerPart, ChatRequest, EmbeddingRequest, EmbeddingResponse } from './messages.ts';
+import { type AnswerPart, type ChatRequest, type EmbeddingRequest, type EmbeddingResponse, textLength } from './messages.ts';
 import { type Candidate, keyOf, type Needs, route } from './routing.ts';
 import type { Usage } from './usage.ts';
 
@@ -31,7 +31,7 @@ interface Attempts {
 interface Progress {
   text: string;
   tokens: number;
-  hasReasoning: boolean;
+  reasoning: string;
   joules: number;
 }
 
@@ -61,7 +61,7 @@ export class Router {
     const attempts: Attempts = { needs: { ...this.needsOf(request, routing), cachedOn }, failed: [] };
     const tokensMax = Math.min(request.max_completion_tokens ?? request.max_tokens ?? Infinity, await this.#usage.allowance(routing.user));
     const deadline = performance.now() + (routing.maxMs ?? Infinity);
-    const partial: Progress = { text: '', tokens: 0, hasReasoning: false, joules: 0 };
+    const partial: Progress = { text: '', tokens: 0, reasoning: '', joules: 0 };
     let chosen = await this.#choose(attempts, routing);
     let ending: Ending | undefined;
     let usage = { promptTokens: 0, completionTokens: 0 };
@@ -78,10 +78,10 @@ export class Router {
           const [failed, why] = [chosen.striker, this.#note(error, chosen, attempts, routing)];
           if (partial.tokens > 0) attempts.needs = { ...attempts.needs, model: chosen.model.id };
           chosen = await this.#choose(attempts, routing, why);
-          const canContinue = chosen.striker.isLlamaCpp && !partial.hasReasoning && (request.response_format?.type ?? 'text') === 'text';
+          const canContinue = chosen.striker.isLlamaCpp && partial.reasoning === '' && (request.response_format?.type ?? 'text') === 'text';
           const restarts = partial.tokens > 0 && !canContinue;
           if (restarts && !routing.mayRestart) throw why;
-          if (restarts) Object.assign(partial, { text: '', tokens: 0, hasReasoning: false });
+          if (restarts) Object.assign(partial, { text: '', tokens: 0, reasoning: '' });
           yield { kind: 'failover', why: `${failed.node} failed: ${why.message}`, restarts };
         }
       }
@@ -96,7 +96,15 @@ export class Router {
     const origin = { node: striker.node, striker: striker.name, model: model.id, failovers: attempts.failed.length };
     yield {
       kind: 'done',
-      answer: { text: partial.text, toolCalls: ending.toolCalls, finishReason: ending.finishReason, ...origin, ...usage, joules: partial.joules },
+      answer: {
+        text: partial.text,
+        ...(partial.reasoning !== '' && { reasoning: partial.reasoning }),
+        toolCalls: ending.toolCalls,
+        finishReason: ending.finishReason,
+        ...origin,
+        ...usage,
+        joules: partial.joules,
+      },
     };
   }
 
@@ -105,17 +113,39 @@ export class Router {
     throw new Fault(errors['RN-FORGE-006'], 'the answer has no end');
   }
 
+  /** Sends a large batch in slices, all to the same model, because the vectors of two models cannot be compared. */
   async embed(request: EmbeddingRequest, routing: Routing): Promise<EmbeddingResponse> {
     await this.#usage.allowance(routing.user);
-    const attempts: Attempts = { needs: { ...this.needsOf(request, routing), isEmbedding: true }, failed: [] };
+    const { input } = request;
+    const inputs = typeof input === 'string' || typeof input[0] === 'number' ? [input] : input;
+    if (inputs.length > LIMITS.embeddingInputsMax) throw new Fault(errors['RN-FORGE-007'], `a request has at most ${String(LIMITS.embeddingInputsMax)} inputs`);
+    const data: unknown[] = [];
+    let [model, promptTokens] = [request.model, 0];
+    let last: Candidate | undefined;
+    try {
+      while (data.length < inputs.length) {
+        const slice = inputs.slice(data.length, data.length + LIMITS.embeddingSliceInputs);
+        const { response, chosen } = await this.#embedSlice({ ...request, model, input: slice }, routing);
+        const offset = data.length;
+        data.push(...(response.data as { index?: number }[]).map((item, at) => ({ ...item, index: offset + (item.index ?? at) })));
+        [last, model] = [chosen, chosen.model.id];
+        promptTokens += response.usage?.prompt_tokens ?? 0;
+      }
+    } finally {
+      if (last !== undefined) this.#record(routing.user, last, { promptTokens, completionTokens: 0 }, 0);
+    }
+    return { object: 'list', model, data, usage: { prompt_tokens: promptTokens, total_tokens: promptTokens } };
+  }
+
+  async #embedSlice(request: EmbeddingRequest & { input: unknown[] }, routing: Routing): Promise<{ response: EmbeddingResponse; chosen: Candidate }> {
+    const longest = request.input.toSorted((a, b) => textLength(b) - textLength(a)).slice(0, 1);
+    const attempts: Attempts = { needs: { ...this.needsOf({ model: request.model, input: longest }, routing), isEmbedding: true }, failed: [] };
     for (let chosen = await this.#choose(attempts, routing); ;) {
       try {
-        for await (const event of this.#open(chosen, { striker: chosen.striker.name, embed: { ...request, model: chosen.model.id } }, routing.signal)) {
-          if (event.kind !== 'embeddings') continue;
-          this.#record(routing.user, chosen, { promptTokens: event.response.usage?.prompt_tokens ?? 0, completionTokens: 0 }, 0);
-          return event.response;
-        }
-        throw new Fault(errors['RN-FORGE-006'], 'the striker returned no embeddings');
+        const work = { striker: chosen.striker.name, isPrivate: routing.private, embed: { ...request, model: chosen.model.id } };
+        for await (const event of this.#open(chosen, work, routing.signal))
+          if (event.kind === 'embeddings' && event.response.data.length === request.input.length) return { response: event.response, chosen };
+        throw new Fault(errors['RN-FORGE-006'], 'the striker did not return one embedding for each input');
       } catch (error) {
         chosen = await this.#choose(attempts, routing, this.#note(error, chosen, attempts, routing));
       }
@@ -123,13 +153,11 @@ export class Router {
   }
 
   needsOf(request: ChatRequest | EmbeddingRequest, options: RequestOptions): Needs {
-    const json = JSON.stringify(request);
-    if (Buffer.byteLength(json) > LIMITS.requestBytesMax)
-      throw new Fault(errors['RN-FORGE-003'], `a request has at most ${String(LIMITS.requestBytesMax)} bytes`);
+    const characters = textLength(request);
+    if (characters > LIMITS.requestBytesMax) throw new Fault(errors['RN-FORGE-003'], `a request has at most ${String(LIMITS.requestBytesMax)} bytes of text`);
     return {
       model: request.model,
-      // Images are not tokenised as text.
-      characters: json.replaceAll(/"data:[^"]*"/g, '').length,
+      characters,
       aid: options.on === undefined ? undefined : this.#platform.members.find(options.on).aid,
       isPrivate: options.private,
       needsWatts: options.maxJoules !== undefined,
@@ -147,17 +175,17 @@ export class Router {
     let startedAt: number | undefined;
     let shown: number | undefined;
     try {
-      for await (const event of this.#open(chosen, { striker: name, chat }, AbortSignal.any([routing.signal, limit.signal]))) {
+      for await (const event of this.#open(chosen, { striker: name, isPrivate: routing.private, chat }, AbortSignal.any([routing.signal, limit.signal]))) {
         if (event.kind === 'end') return event;
         if (event.kind === 'text') {
           partial.tokens += 1;
-          if (event.isReasoning) partial.hasReasoning = true;
+          if (event.isReasoning) partial.reasoning += event.text;
           else partial.text += event.text;
           yield event;
         } else if (event.kind === 'progress' && event.ahead === null && startedAt === undefined) {
           startedAt = performance.now();
           if (watts !== null) endIn((1_000 * ((routing.maxJoules ?? Infinity) - partial.joules)) / watts, 'energy');
-          yield { kind: 'start', node, model: chosen.model.id };
+          yield { kind: 'start', node, model: chosen.model.id, canContinue: chosen.striker.isLlamaCpp };
         } else if (event.kind === 'progress' && event.ahead !== null && event.ahead !== shown) {
           shown = event.ahead;
           yield { kind: 'waiting', reason: `all ${String(slots)} slots on ${node} are in use; ${String(shown)} requests are ahead in the queue` };
@@ -175,7 +203,10 @@ export class Router {
 
   async *#open({ striker, release }: Chosen, work: Work, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
     try {
-      yield* this.#platform.streams.open(striker.aid, 'forge.work', work, { signal, idleTimeoutMs: LIMITS.silenceMsMax });
+      const { streams } = this.#platform;
+      const [json, options] = [JSON.stringify(work), { signal, idleTimeoutMs: LIMITS.silenceMsMax }];
+      if (Buffer.byteLength(json) <= LIMITS.requestBytesMax) yield* streams.open(striker.aid, 'forge.work', work, options);
+      else yield* streams.open(striker.aid, 'forge.work-large', {}, { ...options, upload: [Buffer.from(json)] });
     } finally {
       release();
     }

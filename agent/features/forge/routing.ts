@@ -5,6 +5,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { ModelReport, StrikerList, StrikerView } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { defaultOf, isNamed, isRemote } from './models.ts';
 
 /** Assumed for a model that has not answered yet. */
 const TOKENS_PER_SECOND_DEFAULT = 10;
@@ -43,6 +44,10 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
   };
   const nodes = (): string => [...new Set(left.map(({ striker }) => striker.node))].join(', ');
   keep(
+    ({ model }) => needs.isPrivate !== true || !isRemote(model),
+    () => remoteFault(left[0]?.model.id ?? ''),
+  );
+  keep(
     ({ striker }) => needs.isPrivate !== true || striker.receivesPrivate,
     () => new Fault(errors['RN-FORGE-008'], `the prompt is private, and ${nodes()} may not receive private prompts`),
   );
@@ -68,6 +73,12 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
   return left.toSorted((a, b) => cost(a) - cost(b)) as [Candidate, ...Candidate[]];
 }
 
+export function remoteFault(model: string): Fault {
+  return new Fault(errors['RN-FORGE-008'], printable(`the prompt is private, and the model ${model} runs outside the local network`), {
+    next: 'Choose a model that `robonet forge list` does not show as remote.',
+  });
+}
+
 /** Proportional to the time until the answer would be complete. Rank weighs heavily, trust by at most a tenth. */
 function costOf({ striker, model }: Candidate): number {
   const rounds = Math.floor(striker.load / striker.slots) + 1 + (0.25 * (striker.load % striker.slots)) / striker.slots;
@@ -76,15 +87,15 @@ function costOf({ striker, model }: Candidate): number {
 
 const hasFreeSlot = ({ striker }: Candidate): boolean => striker.load < striker.slots;
 
-/** llama.cpp counts the tokens itself and refuses. Other servers may truncate silently, so three characters count as a token. */
-function fits({ striker, model }: Candidate, { characters, refusedContext = 0, isEmbedding }: Needs): boolean {
-  return model.contextTokens > refusedContext && (striker.isLlamaCpp || isEmbedding === true || characters / 3 <= model.contextTokens);
+/** llama.cpp and Ollama count the tokens themselves. Other servers may truncate silently, so the tokens are estimated. */
+function fits({ striker, model }: Candidate, { characters, refusedContext = 0 }: Needs): boolean {
+  return model.contextTokens > refusedContext && (striker.isLlamaCpp || striker.isOllama === true || characters / LIMITS.bytesPerToken <= model.contextTokens);
 }
 
 /** At most one model for each striker. */
 function modelsOf({ models }: StrikerView, wanted: string | undefined, isEmbedding: boolean): readonly ModelReport[] {
-  if (wanted !== undefined) return models.filter(({ id }) => id === wanted || id === `${wanted}:latest`).slice(0, 1);
-  return models.filter(({ id }) => /embed/i.test(id) === isEmbedding).slice(0, 1);
+  const model = wanted === undefined ? defaultOf(models, isEmbedding ? 'embedding' : 'chat') : models.find((each) => isNamed(each, wanted));
+  return model === undefined ? [] : [model];
 }
 
 function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Candidate[], wanted: string | undefined, isEmbedding: boolean): Fault {
@@ -101,7 +112,11 @@ function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Cand
     );
   }
   if (wanted === undefined && isEmbedding && outages.length === 0)
-    return new Fault(errors['RN-FORGE-001'], 'no model has "embed" in its name', { next: 'Name an embedding model instead of "auto".' });
+    return new Fault(errors['RN-FORGE-001'], 'no local model is known to embed, and no model has "embed" in its name', {
+      next: 'Name an embedding model instead of "auto".',
+    });
+  if (wanted === undefined && outages.length === 0 && strikers.some(({ models }) => models.some(isRemote)))
+    return new Fault(errors['RN-FORGE-001'], 'no local model can chat', { next: 'Pull one. A remote model answers only if you name it with --model.' });
   const missing = wanted === undefined ? 'a suitable model (capability ai-inference)' : `the model '${wanted}'`;
   return new Fault(errors['RN-FORGE-001'], printable([`no node serves ${missing}`, ...outages].join('; ')));
 }

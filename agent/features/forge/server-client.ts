@@ -28,7 +28,30 @@ export async function fetchJson(server: Server, path: string, body: object | und
   }
 }
 
-export async function* streamChat(server: Server, request: object, signal: AbortSignal): AsyncGenerator<AnswerPart> {
+/** Undefined if the server answers, but does not have this route. */
+export async function fetchIfOffered(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+  try {
+    const response = await open(server, path, body, signal);
+    const [status = 0, text] = [response.statusCode, await textOf(response)];
+    if (status === 200) return jsonOf(text);
+    if (status === 404 || status === 501 || (status < 500 && (body === undefined || status !== 400))) return undefined;
+    throw refusal(status, text);
+  } catch (error) {
+    throw asFault(error, server, signal);
+  }
+}
+
+interface StreamOptions {
+  readonly path?: 'chat/completions' | 'completions';
+  readonly stallMs?: number;
+}
+
+export async function* streamChat(
+  server: Server,
+  request: object,
+  signal: AbortSignal,
+  { path = 'chat/completions', stallMs = LIMITS.stallMsMax }: StreamOptions = {},
+): AsyncGenerator<AnswerPart> {
   const stalled = new AbortController();
   const watch = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
   const either = AbortSignal.any([signal, stalled.signal]);
@@ -37,13 +60,13 @@ export async function* streamChat(server: Server, request: object, signal: Abort
   let finishReason: string | undefined;
   let usage: Extract<AnswerPart, { kind: 'end' }>['usage'] = null;
   try {
-    const response = await send(server, 'chat/completions', { ...request, stream: true, stream_options: { include_usage: true } }, either);
+    const response = await send(server, path, { ...request, stream: true, stream_options: { include_usage: true } }, either);
     const isStream = response.headers['content-type']?.startsWith('text/event-stream') === true;
     for await (const data of isStream ? eventsOf(response) : [await textOf(response)]) {
       const chunk = serverChunk.parse(JSON.parse(data));
       if (chunk.error !== undefined) throw refusal(500, data);
       const [choice] = chunk.choices;
-      const { content, reasoning, reasoning_content: thought = reasoning, tool_calls: parts } = choice?.delta ?? choice?.message ?? {};
+      const { content = choice?.text, reasoning, reasoning_content: thought = reasoning, tool_calls: parts } = choice?.delta ?? choice?.message ?? {};
       finishReason = choice?.finish_reason ?? (isStream ? finishReason : 'stop');
       usage = chunk.usage ?? usage;
       for (const [at, { index = at, id, function: piece }] of (parts ?? []).entries()) {
@@ -57,7 +80,7 @@ export async function* streamChat(server: Server, request: object, signal: Abort
       clearTimeout(timer);
       if (thought) yield { kind: 'text', text: thought, isReasoning: true };
       if (content) yield { kind: 'text', text: content, isReasoning: false };
-      timer = watch(LIMITS.stallMsMax);
+      timer = watch(stallMs);
     }
     if (finishReason === undefined) throw new Error('the stream ended before the answer did');
   } catch (error) {
@@ -68,12 +91,16 @@ export async function* streamChat(server: Server, request: object, signal: Abort
   yield { kind: 'end', finishReason, toolCalls: [...calls.values()], usage };
 }
 
-async function send({ url, key }: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
-  const headers = { 'content-type': 'application/json', ...(key === undefined ? {} : { authorization: `Bearer ${key}` }) };
-  const request = body === undefined ? { method: 'GET' } : { method: 'POST', body: JSON.stringify(body) };
-  const response = await sendOutgoing(new URL(path, `${url}/`), { ...request, headers, signal, isDirect: true });
+async function send(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+  const response = await open(server, path, body, signal);
   if (response.statusCode !== 200) throw refusal(response.statusCode ?? 0, await textOf(response));
   return response;
+}
+
+function open({ url, key }: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+  const headers = { 'content-type': 'application/json', ...(key === undefined ? {} : { authorization: `Bearer ${key}` }) };
+  const request = body === undefined ? { method: 'GET' } : { method: 'POST', body: JSON.stringify(body) };
+  return sendOutgoing(new URL(path, `${url}/`), { ...request, headers, signal, isDirect: true });
 }
 
 async function* eventsOf(response: IncomingMessage): AsyncGenerator<string> {
@@ -103,7 +130,8 @@ async function textOf(response: IncomingMessage): Promise<string> {
 function refusal(status: number, body: string): Error {
   const { error = '' } = errorBody.safeParse(jsonOf(body)).data ?? {};
   const text = printable(typeof error === 'string' ? error : error.message).slice(0, 300) || `HTTP status ${String(status)}`;
-  if (/exceed_context_size|context_length_exceeded|maximum context length/.test(body)) return new Fault(errors['RN-FORGE-003'], text);
+  if (/exceed_context_size|context_length_exceeded|maximum context length|(?:exceeds|longer than) the context length/.test(body))
+    return new Fault(errors['RN-FORGE-003'], text);
   if (status === 503 && /loading/i.test(text)) return new Fault(errors['RN-FORGE-004'], 'the server is loading its model');
   if (status === 401 || status === 403) return new Error('the server refuses the key; give it with --key-file');
   return [400, 413, 422, 501].includes(status) ? new Fault(errors['RN-FORGE-007'], text) : new Error(text);
@@ -116,7 +144,7 @@ function asFault(error: unknown, { url }: Server, signal: AbortSignal): Fault {
   return new Fault(errors['RN-FORGE-006'], `${url}: ${why}`);
 }
 
-function jsonOf(text: string): unknown {
+export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {

@@ -6,8 +6,9 @@ import { fixedName } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';
-import type { RequestOptions, StrikerConfig, Work } from './contract.ts';
+import { type RequestOptions, type StrikerConfig, type Work, work as workSchema } from './contract.ts';
 import { Directory } from './directory.ts';
+import { errors } from './errors.ts';
 import { askJury } from './jury.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
 import { LocalStrikers } from './local-strikers.ts';
@@ -16,6 +17,7 @@ import { serveModelFiles } from './model-files.ts';
 import { ENDPOINT_NAME } from './names.ts';
 import { requestOf } from './question.ts';
 import { Router } from './router.ts';
+import { jsonOf } from './server-client.ts';
 import { Usage } from './usage.ts';
 
 export async function start(platform: Platform): Promise<Service<'forge'>> {
@@ -90,6 +92,20 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       'forge.work': (work, { from, signal }) => {
         refuseIfClosed(from);
         return local.find(work.striker).serve(work as Work, signal);
+      },
+      async *'forge.work-large'(_, { from, upload, signal }) {
+        refuseIfClosed(from);
+        const pieces: Uint8Array[] = [];
+        let bytes = 0;
+        for await (const piece of upload) {
+          bytes += piece.length;
+          if (bytes > LIMITS.bodyBytesMax + LIMITS.requestBytesMax) throw new Fault(errors['RN-FORGE-007'], 'the request is too large');
+          pieces.push(piece);
+          yield { kind: 'receiving' };
+        }
+        const { data: work } = workSchema.safeParse(jsonOf(Buffer.concat(pieces.splice(0)).toString()));
+        if (work === undefined) throw new Fault(errors['RN-FORGE-007'], 'the uploaded request is malformed');
+        yield* local.find(work.striker).serve(work, signal);
       },
     },
     problems: () => [...local.problems(), ...endpoint.problems()],

@@ -23,6 +23,7 @@ export async function add(invocation: Invocation, context: VerbContext): Promise
     tokensPerSecond: invocation.number('speed'),
     slots: invocation.number('slots'),
     watts: invocation.number('watts'),
+    defaults: { chat: invocation.text('model'), embedding: invocation.text('embeddingModel') },
   };
   const dryRun = invocation.flag('dryRun');
   const striker = await clientFor(invocation).call('forge.add', { node: invocation.text('on'), config, dryRun }, { signal: context.signal, timeoutMs: MINUTE });

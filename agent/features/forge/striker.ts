@@ -1,17 +1,24 @@
 /** One model server that is registered on this node: its health, its speed and its queue. */
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { StrikerConfig, StrikerReport, Work, WorkerEvent } from './contract.ts';
+import type { ModelReport, StrikerConfig, StrikerReport, Work, WorkerEvent } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { embeddingResponse } from './messages.ts';
+import { type ChatRequest, COMPLETION, type EmbeddingRequest, type EmbeddingResponse, embeddingResponse } from './messages.ts';
+import { defaultOf, isNamed, isRemote, type Purpose, serves } from './models.ts';
 import { serviceOf } from './names.ts';
+import { Ollama } from './ollama.ts';
 import { corrections, measureSpeed, probe, type ServerFacts, SpeedMeter } from './probe.ts';
 import { fetchJson, streamChat } from './server-client.ts';
+import { remoteFault } from './routing.ts';
 import { Slots, type Ticket } from './slots.ts';
 
+const PURPOSES: readonly Purpose[] = ['chat', 'embedding'];
+
 export class Striker {
-  readonly config: StrikerConfig;
+  /** Replaced when a default model is recorded. */
+  config: StrikerConfig;
+  readonly #ollama: Ollama;
   readonly #slots = new Slots();
   readonly #speeds = new Map<string, number>();
   readonly #stopped = new AbortController();
@@ -21,6 +28,7 @@ export class Striker {
 
   constructor(config: StrikerConfig) {
     this.config = config;
+    this.#ollama = new Ollama(config);
   }
 
   get failure(): Fault | undefined {
@@ -31,23 +39,25 @@ export class Striker {
     const { config } = this;
     const isStarting = this.#facts === undefined && (config.file !== undefined || this.#failure === undefined);
     const state = isStarting || this.#failure?.code === 'RN-FORGE-004' ? 'loading' : this.#failure === undefined ? 'ready' : 'down';
-    const models = (this.#facts?.models ?? []).map((model) => ({ ...model, tokensPerSecond: this.#speeds.get(model.id) ?? null }));
+    const models = this.#models();
     return {
       name: config.name,
       state,
       isLlamaCpp: this.#facts?.isLlamaCpp ?? false,
+      isOllama: this.#facts?.isOllama ?? false,
       models,
       slots: this.#slots.size,
       load: this.#slots.load,
       watts: config.watts ?? null,
       service: config.file === undefined ? null : serviceOf(config.name),
-      notes: [...(state === 'down' ? [this.#failure?.message ?? ''] : []), ...corrections(config, models)],
+      notes: [...(state === 'down' ? [this.#failure?.message ?? ''] : []), ...corrections(config, defaultOf(models, 'chat')), ...this.#missingDefaults(models)],
     };
   }
 
   async check(): Promise<void> {
     try {
-      this.#facts = await probe(this.config);
+      this.#facts = await probe(this.config, this.#ollama);
+      this.#recordDefaults(this.#facts);
       this.#slots.size = this.#facts.slots;
       this.#failure = undefined;
     } catch (error) {
@@ -103,25 +113,81 @@ export class Striker {
   async *#run(work: Work, ticket: Ticket, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
     await ticket.granted;
     yield { kind: 'progress', ahead: null };
+    const name = ('embed' in work ? work.embed : work.chat).model ?? '';
+    const model = this.#models().find(({ id }) => id === name);
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIMITS.firstTokenMsMax)]);
+    const isOllama = this.#facts?.isOllama === true;
+    if (work.isPrivate === true && (model?.isRemote !== false || (isOllama && !(await this.#ollama.isLocal(name, deadline))))) throw remoteFault(name);
+    const ollama = isOllama && !isRemote(this.#facts?.models.find(({ id }) => id === name) ?? { id: name }) ? this.#ollama : undefined;
     if ('embed' in work) {
-      const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIMITS.firstTokenMsMax)]);
-      const { data: response } = embeddingResponse.safeParse(await fetchJson(this.config, 'embeddings', work.embed, deadline));
-      if (response === undefined) throw new Fault(errors['RN-FORGE-006'], `${this.config.url} returned no embeddings`);
-      yield { kind: 'embeddings', response };
+      yield { kind: 'embeddings', response: (await ollama?.embed(work.embed, deadline)) ?? (await this.#embed(work.embed, deadline)) };
       return;
     }
+    await ollama?.refuseOverlong(work.chat, deadline);
     const meter = new SpeedMeter();
-    for await (const part of streamChat(this.config, work.chat, signal)) {
+    for await (const part of this.#stream(work.chat, signal)) {
       if (part.kind === 'text') meter.count();
-      else this.#learn(work.chat.model ?? '', meter.tokensPerSecond);
+      else {
+        this.#learn(name, meter.tokensPerSecond);
+        await ollama?.refuseIfCut(name, part.usage?.prompt_tokens ?? 0, AbortSignal.any([signal, AbortSignal.timeout(LIMITS.stallMsMax)]));
+      }
       yield part;
     }
   }
 
-  /** Only the first model is tested, because a server such as Ollama would load each of them. */
+  #stream({ [COMPLETION]: suffix, ...chat }: ChatRequest, signal: AbortSignal): ReturnType<typeof streamChat> {
+    const { messages, ...options } = chat;
+    if (typeof suffix === 'string') {
+      const prompt = messages.map(({ content }) => String(content)).join('');
+      return streamChat(this.config, { ...options, prompt, ...(suffix !== '' && { suffix }) }, signal, { path: 'completions' });
+    }
+    const holdsCallsBack = chat['tools'] != null && this.#facts?.isLlamaCpp !== true;
+    return streamChat(this.config, chat, signal, holdsCallsBack ? { stallMs: LIMITS.toolCallMsMax } : {});
+  }
+
+  async #embed(request: EmbeddingRequest, signal: AbortSignal): Promise<EmbeddingResponse> {
+    const { data: response } = embeddingResponse.safeParse(await fetchJson(this.config, 'embeddings', request, signal));
+    if (response === undefined) throw new Fault(errors['RN-FORGE-006'], `${this.config.url} returned no embeddings`);
+    return response;
+  }
+
+  /** The defaults come first, because earlier releases take the first model. If one is gone, the oldest model stands in. */
+  #models(): ModelReport[] {
+    const { models = [], isRemote: isServerRemote = false } = this.#facts ?? {};
+    const defaults = PURPOSES.map((purpose) => {
+      const name = this.config.defaults?.[purpose];
+      return name === undefined ? defaultOf(models, purpose) : (models.find((model) => isNamed(model, name)) ?? defaultOf(models.toReversed(), purpose));
+    });
+    return models
+      .map((model) => ({
+        ...model,
+        isRemote: isServerRemote || isRemote(model),
+        isDefault: defaults.includes(model),
+        tokensPerSecond: this.#speeds.get(model.id) ?? null,
+      }))
+      .toSorted((a, b) => Number(b.isDefault) - Number(a.isDefault));
+  }
+
+  /** llama.cpp has the one model that it was started with. */
+  #recordDefaults({ isLlamaCpp, models }: ServerFacts): void {
+    for (const purpose of isLlamaCpp ? [] : PURPOSES) {
+      const id = this.config.defaults?.[purpose] === undefined ? defaultOf(models, purpose)?.id : undefined;
+      if (id !== undefined) this.config = { ...this.config, defaults: { ...this.config.defaults, [purpose]: id } };
+    }
+  }
+
+  #missingDefaults(models: readonly ModelReport[]): string[] {
+    return PURPOSES.flatMap((purpose) => {
+      const name = this.config.defaults?.[purpose];
+      if (name === undefined || models.length === 0 || models.some((model) => isNamed(model, name) && serves(model, purpose))) return [];
+      return `its default ${purpose} model ${name} is gone, and ${defaultOf(models, purpose)?.id ?? 'none'} answers instead; choose one with \`robonet forge add --model\``;
+    });
+  }
+
+  /** Only the default model is tested, because a server such as Ollama would load each of them. */
   async #measure(): Promise<void> {
-    const model = this.#facts?.models[0]?.id ?? '';
-    this.#learn(model, await measureSpeed(this.config, model, this.#stopped.signal));
+    const model = defaultOf(this.#models(), 'chat')?.id;
+    if (model !== undefined) this.#learn(model, await measureSpeed(this.config, model, this.#stopped.signal));
   }
 
   #learn(model: string, speed: number | undefined): void {

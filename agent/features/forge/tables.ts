@@ -1,11 +1,12 @@
 /** Rows for the terminal, the web page and sentences. */
-import type { StrikerView, UsageRow } from './contract.ts';
+import type { ModelReport, StrikerView, UsageRow } from './contract.ts';
+import { isRemote, serves } from './models.ts';
 
 export const STRIKER_COLUMNS = ['Node', 'Striker', 'State', 'Model', 'Context', 'Tokens/s', 'Busy', 'Rank'];
 export const USAGE_COLUMNS = ['User', 'Node', 'Requests', 'Prompt tokens', 'Answer tokens', 'Wh'];
 
 export function strikerRows({ node, name, state, models, load, slots, rank }: StrikerView): readonly string[][] {
-  const figures = models.map(({ id, contextTokens, tokensPerSecond }) => [id, String(contextTokens), tokensPerSecond?.toFixed(0) ?? '-']);
+  const figures = models.map((model) => [labelOf(model, models.length > 1), String(model.contextTokens), model.tokensPerSecond?.toFixed(0) ?? '-']);
   return (figures.length === 0 ? [['-', '-', '-']] : figures).map((model) => [
     node,
     name,
@@ -14,6 +15,11 @@ export function strikerRows({ node, name, state, models, load, slots, rank }: St
     `${String(load)}/${String(slots)}`,
     rank.toFixed(2),
   ]);
+}
+
+function labelOf(model: ModelReport, hasOthers: boolean): string {
+  const marks = [model.isDefault === true && hasOthers && 'default', serves(model, 'embedding') && 'embeds', isRemote(model) && 'remote'].filter(Boolean);
+  return marks.length === 0 ? model.id : `${model.id} (${marks.join(', ')})`;
 }
 
 export function usageRow({ user, node, requests, promptTokens, completionTokens, joules }: UsageRow): readonly string[] {

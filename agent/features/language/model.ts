@@ -1,6 +1,7 @@
 /** Asks language models for the plan of a sentence that the grammar cannot parse. Their plans are type-checked, previewed and confirmed like any other. */
 import * as z from 'zod';
 import type { StrikerView } from '#agent/features/forge/contract.ts';
+import { isRemote, serves } from '#agent/features/forge/models.ts';
 import { streamChat } from '#agent/features/forge/server-client.ts';
 import { checkedGraph } from '#agent/features/plans/graph-schema.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
@@ -47,7 +48,9 @@ export async function propose(asked: Asked, { output, signal }: VerbContext): Pr
 
 /** The smallest few and the largest. A model whose size is unknown counts as large. */
 function modelsBySize(strikers: readonly StrikerView[]): readonly string[] {
-  const models = strikers.flatMap((striker) => (striker.state === 'ready' ? striker.models : [])).filter(({ id }) => !/embed/i.test(id));
+  const models = strikers
+    .flatMap((striker) => (striker.state === 'ready' ? striker.models : []))
+    .filter((model) => serves(model, 'chat') && (model.isDefault === true || !isRemote(model)));
   const ids = [...new Set(models.toSorted((a, b) => (a.parameters ?? Number.MAX_VALUE) - (b.parameters ?? Number.MAX_VALUE)).map(({ id }) => id))];
   return ids.filter((_, at) => at < LIMITS.modelsAskedMax - 1 || at === ids.length - 1);
 }

@@ -1,0 +1,19 @@
+/** What a model can do, and which one answers when none is named. Pure. Agents of earlier releases report only a model's name. */
+import type { ModelReport } from './contract.ts';
+
+type Model = Pick<ModelReport, 'id' | 'isRemote' | 'canChat' | 'canEmbed' | 'isDefault'>;
+export type Purpose = 'chat' | 'embedding';
+
+/** Ollama forwards these names to its cloud. */
+export const isRemote = (model: Model): boolean => model.isRemote === true || /:(?:.*-)?cloud$/i.test(model.id);
+
+export function serves({ id, canChat, canEmbed }: Model, purpose: Purpose): boolean {
+  return purpose === 'chat' ? (canChat ?? !/embed/i.test(id)) : (canEmbed ?? /embed/i.test(id));
+}
+
+export const isNamed = ({ id }: Model, name: string): boolean => id === name || id === `${name}:latest`;
+
+/** A remote model is the default only if its striker says so. */
+export function defaultOf<Each extends Model>(models: readonly Each[], purpose: Purpose): Each | undefined {
+  return models.find((model) => serves(model, purpose) && (model.isDefault ?? !isRemote(model)));
+}

@@ -1,0 +1,161 @@
+/** Ollama's own API. Its OpenAI API hides which models are remote and which context is loaded, and truncates long input without saying so. */
+import * as z from 'zod';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { ModelReport } from './contract.ts';
+import { errors } from './errors.ts';
+import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { type ChatRequest, type EmbeddingRequest, type EmbeddingResponse, textLength } from './messages.ts';
+import { fetchIfOffered, jsonOf, type Server } from './server-client.ts';
+
+/** The smallest context that Ollama loads by default, unless the model was trained with less. */
+const CONTEXT_TOKENS_MIN = 2_048;
+
+const origin = { remote_host: z.string().nullish(), capabilities: z.array(z.string()).nullish() };
+const tagList = z.object({ models: z.array(z.object({ name: z.string(), digest: z.string().nullish(), ...origin })) });
+const loadedList = z.object({ models: z.array(z.object({ name: z.string(), context_length: z.int().nullish() })) });
+const details = z.object({ ...origin, model_info: z.record(z.string(), z.unknown()).nullish() });
+const trial = z.object({ prompt_eval_count: z.number().default(0) });
+const embedded = trial.extend({ embeddings: z.array(z.array(z.number())) });
+const contentParts = z.array(z.object({ text: z.string().optional(), image_url: z.union([z.string(), z.object({ url: z.string() })]).optional() }));
+const toolCalls = z.array(z.object({ function: z.object({ name: z.string(), arguments: z.string() }) }));
+
+type Model = Omit<ModelReport, 'tokensPerSecond'>;
+
+export class Ollama {
+  readonly #server: Server;
+  readonly #details = new Map<string, { readonly digest: unknown; readonly value: z.infer<typeof details> }>();
+  /** The context with which each model was last seen loaded. */
+  readonly #contexts = new Map<string, number>();
+
+  constructor(server: Server) {
+    this.#server = server;
+  }
+
+  /** Completes the models of the OpenAI API. Undefined if the server is not Ollama. */
+  async describe(models: readonly Model[], signal: AbortSignal): Promise<readonly Model[] | undefined> {
+    const tags = tagList.safeParse(await this.#fetch('tags', undefined, signal)).data?.models;
+    if (tags === undefined) return undefined;
+    await this.#readContexts(signal);
+    const described: Model[] = [];
+    for (const model of models) {
+      const tag = tags.find(({ name }) => name === model.id);
+      if (tag === undefined) continue;
+      const isRemote = model.isRemote === true || Boolean(tag.remote_host);
+      // Ollama would forward a request for the details of a remote model to the internet.
+      if (!tag.remote_host && (!this.#details.has(tag.name) || this.#details.get(tag.name)?.digest !== tag.digest)) {
+        const value = details.safeParse(await this.#fetch('show', { model: tag.name }, signal).catch(unlessAborted(signal))).data ?? {};
+        this.#details.set(tag.name, { digest: tag.digest, value });
+      }
+      const capabilities = this.#details.get(tag.name)?.value.capabilities ?? tag.capabilities;
+      described.push({
+        ...model,
+        isRemote,
+        ...(capabilities && { canChat: capabilities.includes('completion'), canEmbed: capabilities.includes('embedding') }),
+        contextTokens: this.#contexts.get(model.id) ?? Math.min(model.contextTokens, this.#trained(model.id)),
+        parameters: this.#fact(model.id, 'general.parameter_count') ?? null,
+      });
+    }
+    return described;
+  }
+
+  /** Asks anew, because a name can come to stand for a remote model between two probes. */
+  async isLocal(model: string, signal: AbortSignal): Promise<boolean> {
+    const tag = tagList.safeParse(await this.#fetch('tags', undefined, signal)).data?.models.find(({ name }) => name === model);
+    return tag !== undefined && !tag.remote_host;
+  }
+
+  /** Has Ollama read a prompt that may be too long, with truncation off. The real request then finds the prompt in the cache. */
+  async refuseOverlong(request: ChatRequest, signal: AbortSignal): Promise<void> {
+    const { model = '', tools } = request;
+    const messages = request.messages.map(nativeMessage);
+    const bytes = textLength(request);
+    const context = this.#contexts.get(model) ?? Math.min(CONTEXT_TOKENS_MIN, this.#trained(model));
+    // A token has at least one byte. The other half is left for the model's template.
+    if (bytes < context / 2 && messages.every(({ images }) => images.length === 0)) return;
+    const response = await this.#fetch('chat', { model, messages, tools, stream: false, truncate: false, options: { num_predict: 1 } }, signal).catch(
+      (error: unknown) => this.#explain(error, model, signal),
+    );
+    await this.refuseIfCut(model, trial.safeParse(response).data?.prompt_eval_count ?? bytes / LIMITS.bytesPerToken, signal);
+  }
+
+  /** A prompt that fills the whole context was cut to it. */
+  async refuseIfCut(model: string, promptTokens: number, signal: AbortSignal): Promise<void> {
+    if (promptTokens < Math.min(this.#contexts.get(model) ?? 0, CONTEXT_TOKENS_MIN)) return;
+    await this.#readContexts(signal);
+    if (promptTokens >= (this.#contexts.get(model) ?? Infinity)) throw this.#tooLong(model);
+  }
+
+  /** Undefined if only the OpenAI API is reachable. */
+  async embed({ model = '', input, dimensions, encoding_format: format }: EmbeddingRequest, signal: AbortSignal): Promise<EmbeddingResponse | undefined> {
+    const response = await this.#fetch('embed', { model, input, dimensions, truncate: false }, signal).catch((error: unknown) =>
+      this.#explain(error, model, signal),
+    );
+    const { embeddings, prompt_eval_count: tokens = 0 } = embedded.safeParse(response).data ?? {};
+    if (embeddings === undefined) {
+      await this.refuseIfCut(model, Math.max(...[input].flat().map(textLength)) / LIMITS.bytesPerToken, signal);
+      return undefined;
+    }
+    const encode = (values: number[]): number[] | string => (format === 'base64' ? Buffer.from(Float32Array.from(values).buffer).toString('base64') : values);
+    const data = embeddings.map((values, index) => ({ object: 'embedding', index, embedding: encode(values) }));
+    return { object: 'list', model, data, usage: { prompt_tokens: tokens, total_tokens: tokens } };
+  }
+
+  async #explain(error: unknown, model: string, signal: AbortSignal): Promise<never> {
+    if (!isFault(error, 'RN-FORGE-003')) throw error;
+    await this.#readContexts(signal);
+    throw this.#tooLong(model);
+  }
+
+  #tooLong(model: string): Fault {
+    const context = this.#contexts.get(model);
+    return new Fault(
+      errors['RN-FORGE-003'],
+      `the input does not fit the context${context === undefined ? '' : ` of ${String(context)} tokens`} that Ollama has loaded for ${model}`,
+      {
+        effect: 'An answer that was already shown rests on a part of the prompt only.',
+        next: 'Shorten it, or start Ollama with a larger OLLAMA_CONTEXT_LENGTH.',
+      },
+    );
+  }
+
+  async #readContexts(signal: AbortSignal): Promise<void> {
+    for (const { name, context_length: tokens } of loadedList.safeParse(await this.#fetch('ps', undefined, signal)).data?.models ?? [])
+      if (tokens) this.#contexts.set(name, Math.min(tokens, this.#trained(name)));
+  }
+
+  #trained(model: string): number {
+    return this.#fact(model, '.context_length') ?? Infinity;
+  }
+
+  #fact(model: string, suffix: string): number | undefined {
+    const value = Object.entries(this.#details.get(model)?.value.model_info ?? {}).find(([name]) => name.endsWith(suffix))?.[1];
+    return typeof value === 'number' && value > 0 ? value : undefined;
+  }
+
+  #fetch(path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+    return fetchIfOffered(this.#server, `../api/${path}`, body, signal);
+  }
+}
+
+/** One damaged model must not take the others down. */
+const unlessAborted =
+  (signal: AbortSignal) =>
+  (error: unknown): undefined => {
+    if (signal.aborted) throw new Fault(errors['RN-FORGE-004'], 'the server is still describing its models');
+    if (!isFault(error)) throw error;
+    return undefined;
+  };
+
+function nativeMessage({ role, content, reasoning, tool_calls: calls }: ChatRequest['messages'][number]): {
+  readonly images: readonly string[];
+  readonly [field: string]: unknown;
+} {
+  const parts = typeof content === 'string' ? [{ text: content }] : (contentParts.safeParse(content).data ?? []);
+  return {
+    role,
+    content: parts.map(({ text = '' }) => text).join(''),
+    thinking: reasoning,
+    images: parts.flatMap(({ image_url: image }) => (image === undefined ? [] : (typeof image === 'string' ? image : image.url).replace(/^data:[^,]*,/, ''))),
+    tool_calls: toolCalls.safeParse(calls).data?.map(({ function: { name, arguments: text } }) => ({ function: { name, arguments: jsonOf(text) } })),
+  };
+}
