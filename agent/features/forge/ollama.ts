@@ -5,6 +5,7 @@ import type { ModelReport } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
 import { type ChatRequest, type EmbeddingRequest, type EmbeddingResponse, textLength } from './messages.ts';
+import { isRemote as isRemoteModel } from './models.ts';
 import { fetchIfOffered, jsonOf, type Server } from './server-client.ts';
 
 /** The smallest context that Ollama loads by default, unless the model was trained with less. */
@@ -26,6 +27,7 @@ export class Ollama {
   readonly #details = new Map<string, { readonly digest: unknown; readonly value: z.infer<typeof details> }>();
   /** The context with which each model was last seen loaded. */
   readonly #contexts = new Map<string, number>();
+  #isRecognised = false;
 
   constructor(server: Server) {
     this.#server = server;
@@ -34,15 +36,19 @@ export class Ollama {
   /** Completes the models of the OpenAI API. Undefined if the server is not Ollama. */
   async describe(models: readonly Model[], signal: AbortSignal): Promise<readonly Model[] | undefined> {
     const tags = tagList.safeParse(await this.#fetch('tags', undefined, signal)).data?.models;
-    if (tags === undefined) return undefined;
+    if (tags?.some(({ name }) => models.some(({ id }) => id === name)) !== true) {
+      if (this.#isRecognised) throw new Fault(errors['RN-FORGE-006'], `${this.#server.url}: Ollama does not say which of its models are remote`);
+      return undefined;
+    }
+    this.#isRecognised = true;
     await this.#readContexts(signal);
     const described: Model[] = [];
     for (const model of models) {
       const tag = tags.find(({ name }) => name === model.id);
       if (tag === undefined) continue;
-      const isRemote = model.isRemote === true || Boolean(tag.remote_host);
+      const isRemote = isRemoteModel(model) || Boolean(tag.remote_host);
       // Ollama would forward a request for the details of a remote model to the internet.
-      if (!tag.remote_host && (!this.#details.has(tag.name) || this.#details.get(tag.name)?.digest !== tag.digest)) {
+      if (!isRemote && (!this.#details.has(tag.name) || this.#details.get(tag.name)?.digest !== tag.digest)) {
         const value = details.safeParse(await this.#fetch('show', { model: tag.name }, signal).catch(unlessAborted(signal))).data ?? {};
         this.#details.set(tag.name, { digest: tag.digest, value });
       }
@@ -112,7 +118,7 @@ export class Ollama {
       errors['RN-FORGE-003'],
       `the input does not fit the context${context === undefined ? '' : ` of ${String(context)} tokens`} that Ollama has loaded for ${model}`,
       {
-        effect: 'An answer that was already shown rests on a part of the prompt only.',
+        effect: 'Disregard any text that was already shown.',
         next: 'Shorten it, or start Ollama with a larger OLLAMA_CONTEXT_LENGTH.',
       },
     );

@@ -34,7 +34,7 @@ export async function fetchIfOffered(server: Server, path: string, body: object 
     const response = await open(server, path, body, signal);
     const [status = 0, text] = [response.statusCode, await textOf(response)];
     if (status === 200) return jsonOf(text);
-    if (status === 404 || status === 501 || (status < 500 && (body === undefined || status !== 400))) return undefined;
+    if (body === undefined || [401, 403, 404, 405, 501].includes(status)) return undefined;
     throw refusal(status, text);
   } catch (error) {
     throw asFault(error, server, signal);

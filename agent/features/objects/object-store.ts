@@ -95,13 +95,23 @@ export class ObjectStore {
     return this.#node.catalog.latest(name)?.id;
   }
 
+  /** Undefined if the name is deleted. */
+  currentVersion(name: string): string | undefined {
+    return this.#find(name)?.id;
+  }
+
+  /** What `ObjectInfo` leaves out. Undefined for a version that is purged or unknown. */
+  detailsOf(version: string): Pick<Entry, 'attributes' | 'receivedAt'> | undefined {
+    return this.#node.catalog.byId(version);
+  }
+
   conflicts(): ObjectInfo[] {
     return this.#describe(this.#node.catalog.conflictCopies(LIMITS.pageEntriesMax));
   }
 
-  /** Undefined if there was nothing to delete. */
-  async remove(name: string, options?: WriteOptions): Promise<ObjectInfo | undefined> {
-    return this.has(name) ? this.#written(await this.#node.writer.remove(name, { ...options, author: this.#author })) : undefined;
+  /** Undefined if there was nothing to delete, unless the deletion is `always` recorded. */
+  async remove(name: string, options?: WriteOptions & { readonly always?: boolean }): Promise<ObjectInfo | undefined> {
+    return options?.always === true || this.has(name) ? this.#written(await this.#node.writer.remove(name, { ...options, author: this.#author })) : undefined;
   }
 
   /** Hides one version, or all of them; holders keep the data for the grace period. Returns false if there was none. */
@@ -192,6 +202,11 @@ export class ObjectStore {
     return this.has(headOf(id));
   }
 
+  /** The version that holds the upload's metadata and attributes. */
+  uploadVersion(id: UploadId): string {
+    return this.#head(id).id;
+  }
+
   /** By name and id. */
   uploads(prefix: string): (UploadId & { readonly startedAt: number })[] {
     return this.#all(HEADS_PREFIX + prefix, 'list').map(({ name: head, time }) => {
@@ -205,11 +220,17 @@ export class ObjectStore {
     return this.put(partOf(id, number), body, { ...options, isPart: true });
   }
 
-  parts(id: UploadId): (Part & { readonly size: number; readonly storedAt: number })[] {
-    return this.#all(partsOf(id), 'list').map(({ name, etag, size, time }) => ({ number: Number(name.slice(-5)), etag, size, storedAt: time }));
+  parts(id: UploadId): (Part & { readonly version: string; readonly size: number; readonly storedAt: number })[] {
+    return this.#all(partsOf(id), 'list').map(({ id: version, name, etag, size, time }) => ({
+      version,
+      number: Number(name.slice(-5)),
+      etag,
+      size,
+      storedAt: time,
+    }));
   }
 
-  async completeUpload(id: UploadId, parts: readonly Part[], acceptRisk = false): Promise<ObjectInfo> {
+  async completeUpload(id: UploadId, parts: readonly Part[], acceptRisk = false, options: Pick<WriteOptions, 'attributes'> = {}): Promise<ObjectInfo> {
     const { metadata } = this.#head(id);
     const digest = createHash('md5');
     const sources = parts.map(({ number, etag }) => {
@@ -219,6 +240,7 @@ export class ObjectStore {
       return entry;
     });
     const written = await this.#node.writer.copy(id.name, sources, {
+      ...options,
       metadata,
       acceptRisk,
       author: this.#author,

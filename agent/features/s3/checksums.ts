@@ -1,19 +1,125 @@
 /** The algorithms of the `x-amz-checksum-*` headers. */
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
+import type { StoredChecksum } from './attributes.ts';
+import { notImplemented, S3Error } from './s3-error.ts';
+import type { Fields } from './xml.ts';
 
-export interface Checksum {
+const PREFIX = 'x-amz-checksum-';
+/** In reflected form. */
+const POLYNOMIALS = { crc32: 0xedb88320n, crc32c: 0x82f63b78n, crc64nvme: 0x9a6c9329ac4bc9b5n };
+
+interface Checksum {
   update(data: Uint8Array): unknown;
   digest(): Buffer;
 }
 
 export const CHECKSUMS: ReadonlyMap<string, () => Checksum> = new Map<string, () => Checksum>([
   ['x-amz-checksum-crc32', nativeCrc32],
-  ['x-amz-checksum-crc32c', reflectedCrc(0x82f63b78n, 4)],
-  ['x-amz-checksum-crc64nvme', reflectedCrc(0x9a6c9329ac4bc9b5n, 8)],
+  ['x-amz-checksum-crc32c', reflectedCrc(POLYNOMIALS.crc32c, 4)],
+  ['x-amz-checksum-crc64nvme', reflectedCrc(POLYNOMIALS.crc64nvme, 8)],
   ['x-amz-checksum-sha1', () => createHash('sha1')],
   ['x-amz-checksum-sha256', () => createHash('sha256')],
+  ['x-amz-checksum-sha512', () => createHash('sha512')],
+  ['x-amz-checksum-md5', () => createHash('md5')],
 ]);
+
+export const isCrc = (algorithm: string): algorithm is keyof typeof POLYNOMIALS => Object.hasOwn(POLYNOMIALS, algorithm);
+export const checksumType = ({ isComposite }: StoredChecksum): string => (isComposite ? 'COMPOSITE' : 'FULL_OBJECT');
+export const checksumElement = (algorithm: string): string => `Checksum${algorithm.toUpperCase()}`;
+
+export function checksumHeaders(checksum: StoredChecksum | undefined): Record<string, string> {
+  return checksum === undefined ? {} : { [PREFIX + checksum.algorithm]: checksum.value, [`${PREFIX}type`]: checksumType(checksum) };
+}
+
+export function checksumFields(checksum: StoredChecksum | undefined): Fields {
+  return checksum === undefined ? {} : { [checksumElement(checksum.algorithm)]: checksum.value, ChecksumType: checksumType(checksum) };
+}
+
+/** The algorithm that `x-amz-checksum-algorithm` asks for, in lower case. */
+export function askedAlgorithm(headers: ReadonlyMap<string, string>): string | undefined {
+  const algorithm = headers.get(`${PREFIX}algorithm`)?.toLowerCase();
+  if (algorithm !== undefined && !CHECKSUMS.has(PREFIX + algorithm)) throw notImplemented(`the checksum ${algorithm}`);
+  return algorithm;
+}
+
+/** The checksum that a header states. */
+export function statedChecksum(headers: ReadonlyMap<string, string>): Omit<StoredChecksum, 'isComposite'> | undefined {
+  return [...CHECKSUMS.keys()].flatMap((name) => (headers.has(name) ? { algorithm: name.slice(PREFIX.length), value: headers.get(name) ?? '' } : []))[0];
+}
+
+/** Computes the checksums that a request states in a header or trailer, and the one that is to be stored. */
+export class BodyChecksum {
+  /** Set by `verify`. */
+  result: StoredChecksum | undefined;
+  readonly #headers: ReadonlyMap<string, string>;
+  readonly #sums: readonly { readonly name: string; readonly isStated: boolean; readonly sum: Checksum }[];
+  readonly #wanted: string | undefined;
+
+  constructor(headers: ReadonlyMap<string, string>, wanted?: string) {
+    const trailer = headers.get('x-amz-trailer')?.toLowerCase();
+    if (trailer !== undefined && !CHECKSUMS.has(trailer)) throw notImplemented(`the trailer ${trailer}`);
+    this.#headers = headers;
+    this.#wanted = wanted;
+    this.#sums = [...CHECKSUMS].flatMap(([name, create]) => {
+      const isStated = name === trailer || headers.has(name);
+      return isStated || name === PREFIX + (wanted ?? '') ? { name, isStated, sum: create() } : [];
+    });
+  }
+
+  update(data: Uint8Array): void {
+    for (const { sum } of this.#sums) sum.update(data);
+  }
+
+  verify(trailers?: ReadonlyMap<string, string>): void {
+    for (const { name, isStated, sum } of this.#sums) {
+      const [algorithm, value] = [name.slice(PREFIX.length), sum.digest().toString('base64')];
+      if (isStated && value !== (trailers?.get(name) ?? this.#headers.get(name))) throw new S3Error('BadDigest', `The body does not match ${name}.`);
+      if (algorithm === (this.#wanted ?? algorithm)) this.result = { algorithm, isComposite: false, value };
+    }
+  }
+
+  /** Passes a body through, and verifies it at its end. */
+  async *of(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const piece of body) {
+      this.update(piece);
+      yield piece;
+    }
+    this.verify();
+  }
+}
+
+/** The checksum of a multipart object: that of the parts' checksums if composite, otherwise the CRC of all its bytes. */
+export function joinChecksums(
+  { algorithm, isComposite }: Omit<StoredChecksum, 'value'>,
+  parts: readonly { readonly value: string; readonly size: number }[],
+): string {
+  const digests = parts.map(({ value }) => Buffer.from(value, 'base64'));
+  if (isComposite || !isCrc(algorithm)) {
+    const sum = CHECKSUMS.get(PREFIX + algorithm)?.();
+    sum?.update(Buffer.concat(digests));
+    return `${sum?.digest().toString('base64') ?? ''}-${parts.length}`;
+  }
+  // Appending n bytes multiplies a CRC by x^(8n) modulo the polynomial. The highest bit stands for x^0.
+  const bytes = algorithm === 'crc64nvme' ? 8 : 4;
+  const one = 1n << BigInt(8 * bytes - 1);
+  const multiply = (a: bigint, b: bigint): bigint => {
+    let product = 0n;
+    for (let [bit, term] = [one, b]; bit > 0n; bit >>= 1n, term = (term >> 1n) ^ ((term & 1n) * POLYNOMIALS[algorithm])) if ((a & bit) !== 0n) product ^= term;
+    return product;
+  };
+  const shifts = new Map([[0, one]]);
+  const shiftOf = (size: number): bigint => {
+    const known = shifts.get(size);
+    if (known !== undefined) return known;
+    const half = shiftOf(Math.floor(size / 2));
+    const shift = multiply(multiply(half, half), size % 2 === 1 ? one >> 8n : one);
+    shifts.set(size, shift);
+    return shift;
+  };
+  const crc = digests.reduce((sum, digest, index) => multiply(sum, shiftOf(parts[index]?.size ?? 0)) ^ BigInt(`0x${digest.toString('hex')}`), 0n);
+  return Buffer.from(crc.toString(16).padStart(2 * bytes, '0'), 'hex').toString('base64');
+}
 
 function nativeCrc32(): Checksum {
   let value = 0;

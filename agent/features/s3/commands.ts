@@ -12,7 +12,7 @@ export const commands: readonly CommandGroup[] = [
         name: 's3',
         summary: 'serve the store over S3 on this node, and print the address and credentials',
         description:
-          'A bucket is a top-level folder of the store. The credentials give full access and are the same on all nodes. The endpoint stays on after a restart.',
+          'A bucket is a top-level folder of the store. The credentials give full access and are the same on all nodes; `robonet store s3-key` makes limited ones. The endpoint stays on after a restart.',
         options: [
           ...listenOptions(S3_PORT),
           { flags: '--env', text: 'print shell variables for AWS tools, restic and rclone' },
@@ -28,6 +28,47 @@ export const commands: readonly CommandGroup[] = [
         ],
         exits: [agentSilent],
         run: async (invocation, context) => (await import('./s3-command.ts')).s3(invocation, context),
+      },
+      {
+        name: 's3-key',
+        summary: 'manage S3 keys that are limited to some buckets or to reading',
+        examples: [['robonet store s3-key add immich --bucket photos', 'a key for one app']],
+        verbs: [
+          {
+            name: 'add',
+            summary: 'add a key, and print its secret once',
+            description: 'The key works on all nodes until you remove it or lose your own rights.',
+            arguments: [{ form: '<name>', text: 'such as the program that uses it' }],
+            options: [
+              { flags: '--bucket <name>', text: 'only this bucket, which the key may create; can be repeated (default: all)', repeatable: true },
+              { flags: '--read-only', text: 'no writing or deleting' },
+              { flags: '--env', text: 'print shell variables for AWS tools, restic and rclone' },
+              dryRunOption,
+            ],
+            examples: [
+              ['robonet store s3-key add restic --bucket backups --env', 'for a backup job'],
+              ['robonet store s3-key add frame --bucket albums --read-only', 'for a picture frame'],
+            ],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./key-command.ts')).add(invocation, context),
+          },
+          {
+            name: 'list',
+            summary: 'show the keys, what they may do and who added them',
+            examples: [['robonet store s3-key list', 'without their secrets']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./key-command.ts')).list(invocation, context),
+          },
+          {
+            name: 'remove',
+            summary: 'remove a key on all nodes, which also ends the links that it signed',
+            arguments: [{ form: '<name>', text: 'from `robonet store s3-key list`' }],
+            options: [dryRunOption],
+            examples: [['robonet store s3-key remove frame', 'the objects stay']],
+            exits: [agentSilent],
+            run: async (invocation, context) => (await import('./key-command.ts')).remove(invocation, context),
+          },
+        ],
       },
     ],
   },

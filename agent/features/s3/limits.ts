@@ -14,6 +14,22 @@ export const S3_LIMITS = {
   xmlBytesMax: 2 * 1024 * 1024,
   /** Keys in one batch delete. */
   deleteKeysMax: 1_000,
+  /** Tags of an object and of a bucket, and characters of a tag's key and value. */
+  objectTagsMax: 10,
+  bucketTagsMax: 50,
+  tagKeyMax: 128,
+  tagValueMax: 256,
+  /** A bucket's CORS rules, or its expiry rules. */
+  settingBytesMax: 32 * 1024,
+  /** The fields of a POST upload together. */
+  formBytesMax: 20 * 1024,
+  /** An object records the checksums of this many parts, and this many changes of the part size. With more, it records none. */
+  recordedPartsMax: 256,
+  /** Named keys of a mesh, and buckets of one key. */
+  keysMax: 20,
+  keyBucketsMax: 8,
+  /** Expiry rules are applied this often. */
+  expiryMs: 60 * MINUTE,
 } as const;
 
 /** Default TCP port of the S3 endpoint. */

@@ -2,10 +2,11 @@
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { OBJECT_LIMITS } from '#agent/features/objects/engine/limits.ts';
 import type { ObjectPage, ObjectStore } from '#agent/features/objects/object-store.ts';
-import { OWNER } from './buckets.ts';
-import { checkKey, type Reply, type S3Request, xmlReply } from './request.ts';
+import { OWNER } from './ownership.ts';
+import { checkLength, type Reply, type S3Request, xmlReply } from './request.ts';
 import { S3Error } from './s3-error.ts';
 import { encode } from './target.ts';
+import { versionIdOf } from './versions.ts';
 import type { Fields } from './xml.ts';
 
 export function keyEncoder({ query }: S3Request): (text: string) => string {
@@ -22,7 +23,7 @@ class Listing {
 
   constructor(request: S3Request, marker: string, read: ObjectStore['list']) {
     const { bucket, query } = request;
-    const [prefix, delimiter] = [checkKey(query.get('prefix') ?? ''), checkKey(query.get('delimiter') ?? '')];
+    const [prefix, delimiter] = [checkLength(query.get('prefix') ?? ''), checkLength(query.get('delimiter') ?? '')];
     const maxKeys = request.count('max-keys', OBJECT_LIMITS.pageEntriesMax);
     this.#root = `${bucket}/`;
     this.encode = keyEncoder(request);
@@ -90,7 +91,7 @@ export function listVersions(request: S3Request): Reply {
       .filter((object) => object.deleted === deleted)
       .map((object) => ({
         ...listing.describe(object),
-        VersionId: object.version,
+        VersionId: versionIdOf(store, object),
         IsLatest: store.latestVersion(object.name) === object.version,
         Owner: OWNER,
       }));

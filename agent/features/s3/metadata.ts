@@ -3,15 +3,16 @@ import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { OBJECT_LIMITS } from '#agent/features/objects/engine/limits.ts';
 import type { S3Request } from './request.ts';
 import { S3Error } from './s3-error.ts';
+import { versionHeaders } from './versions.ts';
 
 export const STORED_HEADERS = ['content-type', 'content-encoding', 'content-disposition', 'content-language', 'cache-control', 'expires'];
 const USER_PREFIX = 'x-amz-meta-';
 
-export function metadataOf({ headers }: S3Request): Record<string, string> {
+export function metadataOf(headers: ReadonlyMap<string, string>): Record<string, string> {
   const entries = [...headers].flatMap(([name, value]): [string, string][] => {
     if (name.startsWith(USER_PREFIX)) return [[name.slice(USER_PREFIX.length), value]];
     if (!STORED_HEADERS.includes(name)) return [];
-    const kept = name === 'content-encoding' ? value.replace(/^aws-chunked,? *|,? *aws-chunked$/, '') : value;
+    const kept = name === 'content-encoding' ? value.replace(/^(?:aws-chunked,? *)+|,? *aws-chunked$/, '') : value;
     return kept === '' ? [] : [[`http:${name}`, kept]];
   });
   if (Buffer.byteLength(entries.flat().join('')) > OBJECT_LIMITS.metadataBytesMax)
@@ -19,12 +20,8 @@ export function metadataOf({ headers }: S3Request): Record<string, string> {
   return Object.fromEntries(entries);
 }
 
-export function versionHeaders({ version, etag, copies }: ObjectInfo): Record<string, string | number> {
-  return { etag: `"${etag}"`, 'x-amz-version-id': version, 'x-robonet-copies': copies };
-}
-
-export function objectHeaders(object: ObjectInfo, { query }: S3Request): Record<string, string | number> {
-  const headers = versionHeaders(object);
+export function objectHeaders(object: ObjectInfo, { store, query }: S3Request): Record<string, string | number> {
+  const headers = versionHeaders(store, object);
   headers['last-modified'] = new Date(object.storedAt).toUTCString();
   headers['accept-ranges'] = 'bytes';
   headers['content-type'] = 'application/octet-stream';

@@ -1,12 +1,17 @@
-/** The supported operations. A parameter or `x-amz-` header that an operation does not list is refused, so nothing is silently ignored. */
-import { createBucket, deleteBucket, listBuckets, putVersioning, requireBucket } from './buckets.ts';
-import { CHECKSUMS } from './checksums.ts';
+/** The supported operations. A parameter that an operation does not list is refused, because it may select another one. */
+import { getAcl, isPublic, putAcl } from './acl.ts';
+import { createBucket, deleteBucket, getVersioning, listBuckets, putVersioning, requireBucket } from './buckets.ts';
+import { changeCors, getCors } from './cors.ts';
+import { checkAccess } from './credentials.ts';
+import { changeExpiryRules, getExpiryRules } from './expiry-rules.ts';
+import { refuseUnsupported } from './headers.ts';
 import { listObjects, listObjectsV2, listVersions } from './listings.ts';
 import { STORED_HEADERS } from './metadata.ts';
 import { abortUpload, completeUpload, copyPart, createUpload, listParts, listUploads, uploadPart } from './multipart.ts';
-import { copyObject, deleteObject, deleteObjects, getObject, putObject } from './objects.ts';
+import { copyObject, deleteObject, deleteObjects, getObject, getObjectAttributes, putObject } from './objects.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
 import { notImplemented } from './s3-error.ts';
+import { changeBucketTags, changeObjectTags, getBucketTags, getObjectTags } from './tags.ts';
 
 interface Route {
   /** The parameter or header that selects it among the routes of one method and level. */
@@ -14,77 +19,92 @@ interface Route {
   readonly accepts?: readonly string[];
   /** It creates the bucket, or looks for it only when it has to. */
   readonly checksBucket?: true;
+  /** By default, GET and HEAD read and other methods write. `public` needs no key if the ACL allows it. */
+  readonly need?: 'public' | 'configure';
   readonly run: (request: S3Request) => Promise<Reply> | Reply;
 }
 
-const amz = (...names: readonly string[]): string[] => names.map((name) => `x-amz-${name}`);
-const CONDITIONS = ['if-match', 'if-none-match', 'if-modified-since', 'if-unmodified-since'];
-const SOURCE_CONDITIONS = amz(...CONDITIONS.map((name) => `copy-source-${name}`));
-const SIGNATURE = amz('date', 'content-sha256', 'algorithm', 'credential', 'expires', 'signedheaders', 'signature');
-const ALWAYS = new Set(['x-id', ...SIGNATURE, ...amz('user-agent', 'api-version', 'decoded-content-length', 'trailer', 'sdk-checksum-algorithm')]);
-const BODY = [...CHECKSUMS.keys()];
-const METADATA = 'x-amz-meta-*';
+/** Parameters that never select an operation. Signature Version 2 repeats two headers among them. */
+const ALWAYS = ['x-id', 'AWSAccessKeyId', 'Expires', 'Signature', 'content-type', 'content-md5'];
 const LISTING = ['prefix', 'delimiter', 'encoding-type'];
-/** Values that ask for what the store does anyway. */
-const DEFAULTS: Readonly<Record<string, readonly string[]>> = {
-  'x-amz-acl': ['', 'private', 'bucket-owner-full-control'],
-  'x-amz-storage-class': ['', 'STANDARD'],
-  'x-amz-bucket-object-lock-enabled': ['false'],
-  'x-amz-tagging-directive': ['COPY'],
-};
+const VERSION = ['versionId'];
 
 const read: Route = {
-  accepts: ['versionId', 'if-range', 'x-amz-checksum-mode', ...CONDITIONS, ...STORED_HEADERS.map((name) => `response-${name}`)],
+  accepts: [...VERSION, 'partNumber', ...STORED_HEADERS.map((name) => `response-${name}`)],
   checksBucket: true,
+  need: 'public',
   run: getObject,
 };
+const objectTags: Route = { when: ['tagging'], accepts: VERSION, run: changeObjectTags };
+const bucketSettings: readonly Route[] = [
+  { when: ['tagging'], run: changeBucketTags },
+  { when: ['cors'], run: changeCors },
+  { when: ['lifecycle'], need: 'configure', run: changeExpiryRules },
+];
 
 const ROUTES: Readonly<Record<string, readonly Route[]>> = {
-  'GET service': [{ checksBucket: true, run: listBuckets }],
-  'HEAD bucket': [{ run: () => ({}) }],
+  'GET service': [{ accepts: ['max-buckets', 'continuation-token', 'prefix', 'bucket-region'], checksBucket: true, run: listBuckets }],
+  'HEAD bucket': [{ need: 'public', run: () => ({}) }],
   'GET bucket': [
     { when: ['location'], run: () => xmlReply('LocationConstraint', '') },
-    { when: ['versioning'], run: () => xmlReply('VersioningConfiguration', { Status: 'Enabled' }) },
+    { when: ['versioning'], run: getVersioning },
+    { when: ['acl'], run: getAcl },
+    { when: ['tagging'], run: getBucketTags },
+    { when: ['cors'], run: getCors },
+    { when: ['lifecycle'], run: getExpiryRules },
     { when: ['versions'], accepts: [...LISTING, 'max-keys', 'key-marker', 'version-id-marker'], run: listVersions },
     { when: ['uploads'], accepts: [...LISTING, 'max-uploads', 'key-marker', 'upload-id-marker'], run: listUploads },
-    { when: ['list-type'], accepts: [...LISTING, 'max-keys', 'continuation-token', 'start-after', 'fetch-owner'], run: listObjectsV2 },
-    { accepts: [...LISTING, 'max-keys', 'marker'], run: listObjects },
+    { when: ['list-type'], accepts: [...LISTING, 'max-keys', 'continuation-token', 'start-after', 'fetch-owner'], need: 'public', run: listObjectsV2 },
+    { accepts: [...LISTING, 'max-keys', 'marker'], need: 'public', run: listObjects },
   ],
   'PUT bucket': [
-    { when: ['versioning'], accepts: BODY, run: putVersioning },
-    { accepts: BODY, checksBucket: true, run: createBucket },
+    { when: ['versioning'], run: putVersioning },
+    { when: ['acl'], need: 'configure', run: putAcl },
+    ...bucketSettings,
+    { checksBucket: true, run: createBucket },
   ],
-  'POST bucket': [{ when: ['delete'], accepts: BODY, run: deleteObjects }],
-  'DELETE bucket': [{ run: deleteBucket }],
+  'POST bucket': [{ when: ['delete'], run: deleteObjects }],
+  'DELETE bucket': [...bucketSettings, { run: deleteBucket }],
   'HEAD object': [read],
-  'GET object': [{ when: ['uploadId'], accepts: ['max-parts', 'part-number-marker'], run: listParts }, read],
+  'GET object': [
+    { when: ['uploadId'], accepts: ['max-parts', 'part-number-marker'], run: listParts },
+    { when: ['tagging'], accepts: VERSION, run: getObjectTags },
+    { when: ['acl'], accepts: VERSION, run: getAcl },
+    { when: ['attributes'], accepts: VERSION, run: getObjectAttributes },
+    read,
+  ],
   'PUT object': [
-    { when: ['uploadId', 'x-amz-copy-source'], accepts: ['partNumber', 'x-amz-copy-source-range', ...SOURCE_CONDITIONS], run: copyPart },
-    { when: ['uploadId'], accepts: ['partNumber', ...BODY], run: uploadPart },
-    { when: ['x-amz-copy-source'], accepts: [METADATA, 'x-amz-metadata-directive', ...SOURCE_CONDITIONS], run: copyObject },
-    { accepts: [METADATA, ...BODY], run: putObject },
+    objectTags,
+    { when: ['acl'], accepts: VERSION, run: putAcl },
+    { when: ['uploadId', 'x-amz-copy-source'], accepts: ['partNumber'], run: copyPart },
+    { when: ['uploadId'], accepts: ['partNumber'], run: uploadPart },
+    { when: ['x-amz-copy-source'], run: copyObject },
+    { run: putObject },
   ],
   'POST object': [
-    { when: ['uploads'], accepts: [METADATA, 'x-amz-checksum-algorithm'], run: createUpload },
+    { when: ['uploads'], run: createUpload },
     { when: ['uploadId'], run: completeUpload },
   ],
-  'DELETE object': [
-    { when: ['uploadId'], run: abortUpload },
-    { accepts: ['versionId'], run: deleteObject },
-  ],
+  'DELETE object': [objectTags, { when: ['uploadId'], run: abortUpload }, { accepts: VERSION, run: deleteObject }],
 };
 
-export function dispatch(method: string, request: S3Request): Promise<Reply> | Reply {
-  const { bucket, key, query, headers } = request;
+export function dispatch(request: S3Request): Promise<Reply> | Reply {
+  const { method, store, bucket, key, query, headers, signer } = request;
   const level = bucket === '' ? 'service' : key === '' ? 'bucket' : 'object';
-  const route = ROUTES[`${method} ${level}`]?.find(({ when = [] }) => when.every((name) => query.has(name) || headers.has(name)));
+  // Only signed headers may select an operation.
+  const isGiven = (name: string): boolean => (name.startsWith('x-amz-') ? headers : query).has(name);
+  const route = ROUTES[`${method} ${level}`]?.find(({ when = [] }) => when.every(isGiven));
   if (route === undefined) throw notImplemented(`this ${method} request`);
-  const { when = [], accepts = [] } = route;
-  const isAccepted = (name: string): boolean => ALWAYS.has(name) || when.includes(name) || accepts.includes(name.startsWith('x-amz-meta-') ? METADATA : name);
-  for (const name of query.keys()) if (!isAccepted(name)) throw notImplemented(`the parameter ${name} in this request`);
-  for (const [name, value] of headers)
-    if (/^(?:x-amz-|if-)/.test(name) && !isAccepted(name) && DEFAULTS[name]?.includes(value) !== true)
-      throw notImplemented(`the header ${name} in this request`);
-  if (route.checksBucket !== true) requireBucket(request.store, bucket);
+  const { when = [], accepts = [], need } = route;
+  const isReading = method === 'GET' || method === 'HEAD';
+  if (signer === undefined && bucket !== '') requireBucket(store, bucket);
+  const isOpen = signer === undefined && need === 'public' && ![...query.keys()].some((name) => /^(?:versionId|response-)/.test(name)) && isPublic(request);
+  if (!isOpen) checkAccess(signer, bucket, need === 'configure' ? need : isReading ? 'read' : 'write');
+  const unknown = [...query.keys()].find((name) => ![ALWAYS, when, accepts].some((names) => names.includes(name)));
+  if (unknown !== undefined) throw notImplemented(`the parameter ${unknown} in this request`);
+  refuseUnsupported(headers);
+  if (!isReading && ['if-match', 'if-none-match', 'if-unmodified-since'].some((name) => headers.has(name)))
+    throw notImplemented('conditional writes, because two nodes could both accept one');
+  if (route.checksBucket !== true) requireBucket(store, bucket);
   return route.run(request);
 }

@@ -6,7 +6,18 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatHostPort } from '#core/terminal/address.ts';
 import { renderPairs } from '#core/terminal/table.ts';
+import { type Credentials, REGION } from './credentials.ts';
 import { S3_PORT } from './limits.ts';
+
+/** For AWS tools, restic and rclone. */
+export function shellVariables(url: string | undefined, { accessKeyId, secretAccessKey }: Credentials): string[] {
+  const aws = { AWS_ENDPOINT_URL: url, AWS_REGION: REGION, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
+  const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [
+    `RCLONE_CONFIG_ROBONET_${name}`,
+    value,
+  ]);
+  return [...Object.entries(aws), ...rclone].map(([name, value = `http://127.0.0.1:${S3_PORT}`]) => `export ${name}='${value}'`);
+}
 
 export async function s3(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
@@ -35,14 +46,8 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
     });
   output.document('store-s3', access);
   if (printsCertificate) output.line(certificate?.trimEnd() ?? '');
-  else if (invocation.flag('env')) {
-    const aws = { AWS_ENDPOINT_URL: url, AWS_REGION: region, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
-    const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [
-      `RCLONE_CONFIG_ROBONET_${name}`,
-      value,
-    ]);
-    output.line(...[...Object.entries(aws), ...rclone].map(([name, value]) => `export ${name}='${value}'`));
-  } else
+  else if (invocation.flag('env')) output.line(...shellVariables(url, access));
+  else
     output.line(
       ...renderPairs([
         ['endpoint', urls.join(', ')],

@@ -4,7 +4,6 @@ import { isFault } from '#core/errors/fault.ts';
 const STATUS = {
   AccessDenied: 403,
   AuthorizationHeaderMalformed: 400,
-  AuthorizationQueryParametersError: 400,
   BadDigest: 400,
   BucketNotEmpty: 409,
   EntityTooLarge: 400,
@@ -17,16 +16,22 @@ const STATUS = {
   InvalidDigest: 400,
   InvalidPart: 400,
   InvalidPartOrder: 400,
+  InvalidPolicyDocument: 400,
   InvalidRange: 416,
   InvalidRequest: 400,
+  InvalidTag: 400,
   InvalidURI: 400,
   KeyTooLongError: 400,
+  MalformedPOSTRequest: 400,
   MalformedXML: 400,
   MaxMessageLengthExceeded: 400,
   MetadataTooLarge: 400,
   MethodNotAllowed: 405,
   NoSuchBucket: 404,
+  NoSuchCORSConfiguration: 404,
   NoSuchKey: 404,
+  NoSuchLifecycleConfiguration: 404,
+  NoSuchTagSet: 404,
   NoSuchUpload: 404,
   NoSuchVersion: 404,
   NotImplemented: 501,
@@ -40,9 +45,11 @@ const STATUS = {
 export class S3Error extends Error {
   readonly code: keyof typeof STATUS;
   readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
 
-  constructor(code: keyof typeof STATUS, message: string) {
+  constructor(code: keyof typeof STATUS, message: string, headers: Readonly<Record<string, string>> = {}) {
     super(message);
+    this.headers = headers;
     this.code = code;
     this.status = STATUS[code];
   }

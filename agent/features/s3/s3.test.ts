@@ -125,13 +125,13 @@ test('presigned URLs work until they expire, and only as signed', async () => {
 test('unsupported features are refused, not ignored', async () => {
   const target = { Bucket, Key: 'refused', Body: 'x' };
   const requests = [
-    ...[{ ACL: 'public-read' }, { ServerSideEncryption: 'AES256' }, { Tagging: 'a=b' }, { IfNoneMatch: '*' }, { StorageClass: 'GLACIER' }].map((more) =>
-      s3.putObject({ ...target, ...more }),
+    ...[{ ACL: 'public-read-write' }, { ServerSideEncryption: 'AES256' }, { GrantRead: 'id=kim' }, { IfNoneMatch: '*' }, { StorageClass: 'GLACIER' }].map(
+      (more) => s3.putObject({ ...target, ...more }),
     ),
-    s3.putObjectTagging({ Bucket, Key: 'plain', Tagging: { TagSet: [] } }),
+    s3.putObjectLegalHold({ Bucket, Key: 'plain', LegalHold: { Status: 'ON' } }),
     s3.getBucketPolicy({ Bucket }),
-    s3.deleteBucketLifecycle({ Bucket }),
-    s3.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Suspended' } }),
+    s3.deleteBucketPolicy({ Bucket }),
+    s3.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled', MFADelete: 'Enabled' } }),
   ];
   expect(new Set(await Promise.all(requests.map(errorOf)))).toEqual(new Set(['NotImplemented']));
   expect([await errorOf(read('refused')), String(await read('plain'))]).toEqual(['NoSuchKey', 'plain']);

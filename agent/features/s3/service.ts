@@ -3,13 +3,11 @@ import type { Objects } from '#agent/features/objects/service.ts';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { LOOPBACK } from '#agent/platform/http/options.ts';
+import { type Credentials, type Key, type KeyFinder, REGION } from './credentials.ts';
 import { CredentialHolders } from './holders.ts';
-import { S3_PORT } from './limits.ts';
+import { S3_LIMITS, S3_PORT } from './limits.ts';
+import { NamedKeys } from './named-keys.ts';
 import { S3Error } from './s3-error.ts';
-import type { Credentials } from './signature.ts';
-
-/** Requests may be signed for any region. This is the one that clients assume. */
-const REGION = 'us-east-1';
 
 const EXPOSED: Problem = {
   code: 'S3_CREDENTIALS',
@@ -37,11 +35,25 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
   const forget = (): void => (cached = undefined);
   const unsubscribe = [generation.onChange('', forget), sourceKey.onChange('', forget), platform.members.onChange(forget)];
   const holders = new CredentialHolders(platform);
-  const accepted = (): Promise<Credentials> =>
-    holders.ended === null ? credentials() : Promise.reject(new S3Error('AccessDenied', 'The credentials have ended. See `robonet status`.'));
-  const endpoint = new HttpEndpoint(platform, 's3', async () =>
-    (await import('./application.ts')).application(() => objects.open({ name: 'S3', via: 's3' }), accepted),
-  );
+  const named = new NamedKeys(platform, objects);
+  const findKey: KeyFinder = async (id) => {
+    const key = await named.find(id);
+    if (key !== undefined) return key;
+    if (holders.ended !== null) throw new S3Error('AccessDenied', 'The credentials have ended. See `robonet status`.');
+    const own = await credentials();
+    if (id !== own.accessKeyId) throw new S3Error('InvalidAccessKeyId', 'The access key is unknown. `robonet store s3` prints the current one.');
+    return own;
+  };
+  const open = (key?: Key): ReturnType<Objects['open']> => objects.open({ name: key?.name === undefined ? 'S3' : `S3 key ${key.name}`, via: 's3' });
+  const endpoint = new HttpEndpoint(platform, 's3', async () => (await import('./application.ts')).application(open, findKey));
+  platform.health.every('applying S3 expiry rules', S3_LIMITS.expiryMs, async () => {
+    // The rules act for the holders of the credentials.
+    if (endpoint.status().urls.length === 0 || holders.ended !== null) return;
+    const { expire, removeUnusedAmendments } = await import('./expiry.ts');
+    const store = await objects.open({ name: 'S3 expiry rule', via: 's3' });
+    await expire(store, (keptMs) => platform.state.retention.cutoff(keptMs));
+    await removeUnusedAmendments(store);
+  });
   await endpoint.restore();
   return {
     api: {
@@ -56,12 +68,15 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         await holders.add(principal, rotate);
         return { ...status, region: REGION, ...(await credentials()) };
       },
-      's3.dependants': (holder) => holders.dependants(holder),
+      's3.dependants': (holder) => [...holders.dependants(holder), ...named.dependants(holder)],
+      's3.keys': () => named.list(),
+      's3.add-key': ({ dryRun, ...wanted }, { principal }) => named.add(wanted, principal, dryRun),
+      's3.remove-key': ({ name, dryRun }, { principal }) => named.remove(name, principal, dryRun),
       's3.disable': () => endpoint.disable(),
     },
     problems: () => [
       ...endpoint.problems(),
-      ...(endpoint.status().enabled ? holders.problems() : []),
+      ...(endpoint.status().enabled ? [...holders.problems(), ...named.problems()] : []),
       ...(endpoint.status().urls.length > 0 && objects.isExposed(keyNow()) ? [EXPOSED] : []),
     ],
     stop: () => {

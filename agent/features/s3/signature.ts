@@ -1,19 +1,19 @@
-/** AWS Signature Version 4, in the Authorization header or in a presigned URL. */
+/** AWS Signature Version 4, in the Authorization header, a presigned URL or a form. */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { assert } from '#core/errors/assert.ts';
+import type { Credentials, Key, KeyFinder } from './credentials.ts';
 import { S3_LIMITS as LIMITS } from './limits.ts';
 import { S3Error } from './s3-error.ts';
+import { authenticateUrlV2, verifyV2 } from './signature-v2.ts';
 import { encode, type Target } from './target.ts';
 
 const ALGORITHM = 'AWS4-HMAC-SHA256';
 export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
 
-export interface Credentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-}
-
 export interface Signed {
+  /** Undefined for a request without a signature. */
+  readonly key: Key | undefined;
   /** A SHA-256 in hex, or the name of a payload format. */
   readonly payload: string;
   /** Checks the next signature in the chain that begins with the request's. */
@@ -22,19 +22,25 @@ export interface Signed {
 
 const signingKeys = new WeakMap<Credentials, { readonly scope: string; readonly key: Buffer }>();
 
-export function authenticate(
-  request: Pick<IncomingMessage, 'method' | 'headers' | 'headersDistinct'>,
+const CREDENTIAL = /^([^/]*)\/((\d{8})\/[^/]*\/s3\/aws4_request)$/;
+
+export async function authenticate(
+  request: Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'headersDistinct'>,
   target: Target,
-  credentials: Credentials,
+  findKey: KeyFinder,
   now: number,
-): Signed {
+): Promise<Signed> {
   const { headers } = request;
+  if (headers.authorization === undefined && !target.query.has('X-Amz-Algorithm')) {
+    const key = target.query.has('Signature') ? await authenticateUrlV2(request, target, findKey, now) : undefined;
+    return { key, payload: UNSIGNED_PAYLOAD, verifyNext: () => assert(false, 'an unsigned payload has no chunk signatures') };
+  }
   const { credential, signedHeaders, signature, date, payload, expiresMs } = claimOf(headers, target);
-  const [, accessKeyId, scope = '', day = ''] = /^([^/]*)\/((\d{8})\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? [];
+  const [, accessKeyId, scope = '', day = ''] = CREDENTIAL.exec(credential) ?? [];
   const time = Date.parse(date.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z'));
   if (accessKeyId === undefined || Number.isNaN(time) || !date.startsWith(day))
     throw new S3Error('AuthorizationHeaderMalformed', 'The credential scope or x-amz-date is malformed.');
-  if (accessKeyId !== credentials.accessKeyId) throw new S3Error('InvalidAccessKeyId', 'The access key is unknown. `robonet store s3` prints the current one.');
+  const credentials = await findKey(accessKeyId);
   if (expiresMs !== undefined && now > time + expiresMs) throw new S3Error('AccessDenied', 'Request has expired');
   if ((expiresMs === undefined ? Math.abs(time - now) : time - now) > LIMITS.clockSkewMsMax)
     throw new S3Error('RequestTimeTooSkewed', `The request is dated ${date}, and this node's clock says ${new Date(now).toISOString()}.`);
@@ -43,11 +49,7 @@ export function authenticate(
   if (unsigned !== undefined) throw new S3Error('AccessDenied', `The header ${unsigned} is not signed.`);
 
   const key = signingKey(credentials, scope);
-  const verify = (kind: string, lines: string, given: string): void => {
-    const expected = createHmac('sha256', key).update(`${kind}\n${date}\n${scope}\n${lines}`).digest();
-    if (!/^[0-9a-f]{64}$/.test(given) || !timingSafeEqual(expected, Buffer.from(given, 'hex')))
-      throw new S3Error('SignatureDoesNotMatch', 'The signature does not match. Check the secret key.');
-  };
+  const verify = (kind: string, lines: string, given: string): void => verifyV4(key, `${kind}\n${date}\n${scope}\n${lines}`, given);
   const query = [...target.query].filter(([name]) => name !== 'X-Amz-Signature').map((pair) => pair.map(encode));
   const canonical = [
     request.method,
@@ -65,12 +67,34 @@ export function authenticate(
   verify(ALGORITHM, hash('sha256', Buffer.from(canonical.join('\n'), 'latin1')), signature);
   let previous = signature;
   return {
+    key: credentials,
     payload,
     verifyNext: (kind, hashes, given) => {
       verify(`${ALGORITHM}-${kind}`, `${previous}\n${hashes}`, given);
       previous = given;
     },
   };
+}
+
+/** A form signs only its policy. Field names are in lower case. */
+export async function authenticateForm(form: ReadonlyMap<string, string>, findKey: KeyFinder): Promise<Key> {
+  const [policy, idV2, signatureV2, credential, signature] = ['policy', 'awsaccesskeyid', 'signature', 'x-amz-credential', 'x-amz-signature'].map((name) =>
+    form.get(name),
+  );
+  const [, id = idV2, scope] = CREDENTIAL.exec(credential ?? '') ?? [];
+  if (id === undefined && policy === undefined) throw new S3Error('AccessDenied', 'The form is not signed.');
+  const given = scope === undefined ? signatureV2 : signature;
+  if (id === undefined || policy === undefined || given === undefined)
+    throw new S3Error('InvalidArgument', 'The form needs a credential, a policy and a signature.');
+  const key = await findKey(id);
+  if (scope === undefined) verifyV2(key, [policy], given);
+  else verifyV4(signingKey(key, scope), policy, given);
+  return key;
+}
+
+function verifyV4(key: Buffer, text: string, given: string): void {
+  if (!/^[0-9a-f]{64}$/.test(given) || !timingSafeEqual(createHmac('sha256', key).update(text).digest(), Buffer.from(given, 'hex')))
+    throw new S3Error('SignatureDoesNotMatch', 'The signature does not match. Check the secret key.');
 }
 
 interface Claim {
@@ -87,12 +111,10 @@ function claimOf(headers: IncomingMessage['headers'], { query }: Target): Claim 
   if (authorization === undefined && query.get('X-Amz-Algorithm') === ALGORITHM) {
     const field = (name: string): string => query.get(`X-Amz-${name}`) ?? '';
     const expiresMs = 1_000 * Number(field('Expires'));
-    if (!(expiresMs > 0 && expiresMs <= LIMITS.presignedMsMax))
-      throw new S3Error('AuthorizationQueryParametersError', 'X-Amz-Expires must be between 1 second and 7 days.');
+    if (!(expiresMs > 0 && expiresMs <= LIMITS.presignedMsMax)) throw new S3Error('AccessDenied', 'X-Amz-Expires must be between 1 second and 7 days.');
     const payload = field('Content-Sha256') || UNSIGNED_PAYLOAD;
     return { credential: field('Credential'), signedHeaders: field('SignedHeaders'), signature: field('Signature'), date: field('Date'), payload, expiresMs };
   }
-  if (authorization === undefined && !query.has('Signature') && !query.has('X-Amz-Algorithm')) throw new S3Error('AccessDenied', 'The request is not signed.');
   if (authorization?.startsWith(`${ALGORITHM} `) !== true)
     throw new S3Error('InvalidRequest', `The authorization mechanism you have provided is not supported. Please use ${ALGORITHM}.`);
   const [credential = '', signedHeaders = '', signature = ''] = [/Credential=([^,\s]+)/, /SignedHeaders=([^,\s]+)/, /Signature=([^,\s]+)/].map(

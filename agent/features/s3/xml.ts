@@ -3,9 +3,9 @@ import { S3Error } from './s3-error.ts';
 
 const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
 
-/** A list repeats its element, and undefined omits it. */
+/** A list repeats its element, and undefined omits it. A name may be followed by attributes. */
 export interface Fields {
-  readonly [name: string]: string | number | boolean | undefined | Fields | readonly Fields[];
+  readonly [name: string]: string | number | boolean | undefined | Fields | readonly Fields[] | readonly string[];
 }
 
 export function renderXml(root: string, content: Fields | string): string {
@@ -16,7 +16,9 @@ function render(content: Fields | string | number | boolean): string {
   if (typeof content !== 'object') return String(content).replaceAll(/[<>&\p{Cc}]/gu, (mark) => (mark < ' ' ? '\uFFFD' : `&#${mark.charCodeAt(0)};`));
   let text = '';
   for (const [name, value] of Object.entries(content))
-    if (value !== undefined) for (const item of (Array.isArray(value) ? value : [value]) as Fields[]) text += `<${name}>${render(item)}</${name}>`;
+    if (value !== undefined)
+      for (const item of (Array.isArray(value) ? value : [value]) as Fields[])
+        text += `<${name}>${render(item)}</${name.includes(' ') ? name.slice(0, name.indexOf(' ')) : name}>`;
   return text;
 }
 
@@ -32,6 +34,12 @@ export function readXml(text: string, root: string): XmlElement {
 
 export function childrenOf(parent: XmlElement, name?: string): XmlElement[] {
   return parent.children.filter((child): child is XmlElement => child instanceof XmlElement && (name === undefined || child.name === name));
+}
+
+export function numberOf(parent: XmlElement, name: string): number | undefined {
+  const text = textOf(parent, name)?.trim();
+  if (text !== undefined && !/^\d{1,15}$/.test(text)) throw new S3Error('InvalidArgument', `${name} must be a whole number.`);
+  return text === undefined ? undefined : Number(text);
 }
 
 export function textOf(parent: XmlElement, name: string): string | undefined {

@@ -26,6 +26,8 @@ export interface HttpApplication {
   readonly handler: Hono<HttpEnv> | RawHandler;
   /** False answers 401. `'handler'` leaves authentication to the handler. */
   readonly authenticate: ((request: IncomingMessage) => Promise<boolean> | boolean) | 'handler';
+  /** Lets requests from other sites' pages reach the handler, which must implement CORS and need no cookie or other ambient credential. */
+  readonly allowsOtherOrigins?: boolean;
   /** For hono handlers; 1 MiB by default. */
   readonly bodyBytesMax?: number;
   /** The body of an error of this layer in the protocol's own format; plain text by default. */
@@ -108,7 +110,7 @@ function guarded(options: HttpOptions): (request: IncomingMessage, response: Ser
   const tooLarge: Refusal = { status: 413, message: `the request body is larger than ${bodyBytesMax} bytes` };
 
   const serve = async (request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): Promise<Refusal | undefined> => {
-    const refusal = checkHostAndOrigin(request.headers, names);
+    const refusal = checkHostAndOrigin(options.allowsOtherOrigins === true ? { host: request.headers.host } : request.headers, names);
     if (refusal !== undefined) return refusal;
     if (authenticate !== 'handler' && !(await authenticate(request)))
       return { status: 401, message: 'the token is missing or wrong; send it as "Authorization: Bearer TOKEN"' };

@@ -32,6 +32,8 @@ export interface Summary {
   readonly size: number;
   readonly etag: string;
   readonly metadata: Readonly<Record<string, string>>;
+  /** What the S3 endpoint records, such as tags and checksums. Copies do not inherit it. */
+  readonly attributes?: object | undefined;
   readonly conflictOf: string | null;
   /** Copies of its chunks when it was written. */
   readonly copies: number;

@@ -27,6 +27,8 @@ export interface WriteOptions {
   readonly author?: Author | undefined;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly acceptRisk?: boolean;
+  /** Called after the last byte. The result must be plain JSON. */
+  readonly attributes?: () => object;
 }
 
 export interface PutOptions extends WriteOptions {
@@ -140,7 +142,7 @@ export class Writer {
 
   async #write(
     name: string,
-    { metadata = {}, acceptRisk = false, author }: WriteOptions,
+    { metadata = {}, acceptRisk = false, author, attributes }: WriteOptions,
     kind: Takers,
     fill: (id: string, needed: number) => Promise<Content>,
     sharedId?: string,
@@ -169,6 +171,7 @@ export class Writer {
         replaces: latest === undefined ? {} : { ...latest.replaces, [latest.writer]: latest.time },
         deleted: false,
         metadata,
+        ...(attributes && { attributes: JSON.parse(JSON.stringify(attributes())) as object }),
         conflictOf: null,
         ...content,
         copies: Math.min(content.copies, this.#context.cluster.writable().length),

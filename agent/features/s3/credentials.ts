@@ -1,0 +1,31 @@
+/** What an access key may do. */
+import { S3Error } from './s3-error.ts';
+
+/** Requests may be signed for any region. This is the one that clients assume. */
+export const REGION = 'us-east-1';
+
+export interface Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+}
+
+export interface Key extends Credentials {
+  /** Undefined for the mesh's own credentials. */
+  readonly name?: string;
+  /** Undefined for all. */
+  readonly buckets?: readonly string[] | undefined;
+  readonly readOnly?: boolean;
+}
+
+/** Throws for a key that is unknown or has ended. */
+export type KeyFinder = (accessKeyId: string) => Promise<Key>;
+
+export const reaches = ({ buckets }: Key, bucket: string): boolean => buckets?.includes(bucket) ?? true;
+
+/** `configure` is for settings that delete or publish data, which only a key for all buckets may change. */
+export function checkAccess(key: Key | undefined, bucket: string, need: 'read' | 'write' | 'configure'): void {
+  if (key === undefined) throw new S3Error('AccessDenied', 'The request is not signed.');
+  if (bucket !== '' && !reaches(key, bucket)) throw new S3Error('AccessDenied', `This key is not for the bucket ${bucket}.`);
+  if (need !== 'read' && key.readOnly === true) throw new S3Error('AccessDenied', 'This key may only read.');
+  if (need === 'configure' && key.buckets !== undefined) throw new S3Error('AccessDenied', 'This needs the credentials of `robonet store s3`.');
+}
