@@ -180,7 +180,7 @@ export class Striker {
     return PURPOSES.flatMap((purpose) => {
       const name = this.config.defaults?.[purpose];
       if (name === undefined || models.length === 0 || models.some((model) => isNamed(model, name) && serves(model, purpose))) return [];
-      return `its default ${purpose} model ${name} is gone, and ${defaultOf(models, purpose)?.id ?? 'none'} answers instead; choose one with \`robonet forge add --model\``;
+      return `its default ${purpose} model ${name} is gone, and ${defaultOf(models, purpose)?.id ?? 'none'} answers instead; choose one with \`robonet forge add URL --model NAME\``;
     });
   }
 
