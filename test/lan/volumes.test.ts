@@ -85,7 +85,6 @@ test('a move and a reboot lose no commit', async () => {
 test('after a power cut the standby starts from its snapshot, and the loss is stated', async () => {
   const [start, { holder }] = [Date.now(), await volume()];
   await runsOn(holder);
-  await eventually(`test $(date +%s%3N) -gt ${start + 8_000}`);
   await replicated();
   await lan.host(holder).powerCut();
   await runsOn(other(holder));
@@ -95,7 +94,7 @@ test('after a power cut the standby starts from its snapshot, and the loss is st
 
 test('the service of a frozen agent is killed before the standby starts', async () => {
   const [start, { holder }] = [Date.now(), await volume()];
-  await eventually(`test $(date +%s%3N) -gt ${start + 8_000}`);
+  await runsOn(holder);
   await replicated();
   await sh('systemctl kill --signal=STOP robonet', holder);
   await runsOn(other(holder));
@@ -104,7 +103,8 @@ test('the service of a frozen agent is killed before the standby starts', async 
 }, 400_000);
 
 test('a restore can be undone', async () => {
-  const [first] = JSON.parse(await sh('robonet volume snapshots db --json')).snapshots;
+  const { holder } = await volume();
+  const first = JSON.parse(await sh('robonet volume snapshots db --json')).snapshots.find(({ nodes }) => nodes.includes(holder));
   const before = await exported();
   const { undo } = JSON.parse(await sh(`robonet volume restore db --snapshot ${first.id} --json`));
   expect((await exported()).isSupersetOf(before)).toBe(false);
