@@ -30,12 +30,14 @@ async function runsOn(host) {
   await eventually(`test "$(tail -1 /var/lib/robonet-services/db/acknowledged)" -gt ${Date.now()}`, host);
 }
 
-const replicated = () =>
-  waitFor(
-    'the copy is recent',
-    { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence },
-    async () => ((await volume()).copies[0]?.ageMs ?? Infinity) < 5_000,
-  );
+/** Waits until the standby has everything that was written before the call. */
+async function replicated() {
+  const start = Date.now();
+  await waitFor('the copy has caught up', { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence }, async () => {
+    const waitedMs = Date.now() - start;
+    return ((await volume()).copies[0]?.ageMs ?? Infinity) < waitedMs;
+  });
+}
 
 /** The commits of `from` since `start` that the volume lacks must be the last ones, within the stated time, and kept as a snapshot. */
 async function expectFailover(from, start) {
