@@ -1,5 +1,5 @@
 /** What a feature adds to the sentences of `robonet do`, voice and the web console (docs/internals/adding-a-feature.md). */
-import type { Api, ApiCaller, InputOf, OutputOf, UnaryMethod } from './contract.ts';
+import type { Api, ApiCaller, ApiMethod, InputOf, OutputOf, StreamingMethod, UnaryMethod } from './contract.ts';
 
 export type Cell = string | number | null;
 
@@ -21,7 +21,7 @@ export type Slot = 'node' | 'number' | 'duration' | 'word' | 'text' | readonly s
 /** A slot is undefined if the matching phrase does not contain it. */
 export type SlotValues<Slots> = { readonly [Name in keyof Slots]?: Slots[Name] extends 'number' | 'duration' ? number : string };
 
-/** Phrases that call one API method. Role and risk are the method's: anything but `read` is previewed and confirmed. */
+/** Whole phrases that call one API method; a `frame` understands more wordings. Role and risk are the method's: anything but `read` is previewed and confirmed. */
 export interface Intent<Method extends UnaryMethod = UnaryMethod, Slots = Readonly<Record<string, Slot>>> {
   readonly method: Method;
   /**
@@ -50,10 +50,116 @@ export function intent<Method extends UnaryMethod, const Slots extends Readonly<
   return declaration as unknown as AnyIntent;
 }
 
+/** A kind of thing whose names are words of a sentence, such as the services of this mesh. All word lists are separated by commas. */
+export interface NameType {
+  /** May stand beside a name. The first is used in questions: "which service?" */
+  readonly nouns: string;
+  /** Runs only if a sentence may contain such a name. */
+  list(api: ApiCaller): Promise<readonly string[]>;
+  aliases?(name: string): readonly string[];
+  /** A word of this form is a name even if it is not listed. */
+  readonly unlisted?: RegExp;
+  /** A name wins over a built-in word: a workflow may be called "backup". */
+  readonly takesPrecedence?: true;
+  /** The name is never taken for that of a systemd service. */
+  readonly isProgram?: true;
+}
+
+/** A span of the past. `to` is undefined if it lasts until now, and `text` completes a sentence: "in the last 2 hours". */
+export interface TimeRange {
+  readonly from: number;
+  readonly to: number | undefined;
+  readonly text: string;
+}
+
+export interface FrameSlot {
+  /** `word` is one word or a quotation, and `text` the rest of the sentence. `choices` maps values to their words, and gives all that were said. */
+  readonly type: 'node' | 'nodes' | 'number' | 'duration' | 'range' | 'word' | 'text' | NameType | { readonly choices: Readonly<Record<string, string>> };
+  readonly isRequired?: true;
+  /** The words that introduce a `word` or a `text`. After one of them, a name need not be listed. */
+  readonly after?: string;
+  /** What a sentence without this duration or range is taken to say. */
+  readonly fallback?: string;
+}
+
+type ValueOf<Type> = Type extends 'number' | 'duration'
+  ? number
+  : Type extends 'range'
+    ? TimeRange
+    : Type extends 'nodes' | { readonly choices: unknown }
+      ? readonly string[]
+      : string;
+
+type FrameValues<Slots extends Readonly<Record<string, FrameSlot>>> = {
+  readonly [Name in keyof Slots]: ValueOf<Slots[Name]['type']> | (Slots[Name] extends { isRequired: true } | { fallback: string } ? never : undefined);
+};
+
+export interface AnswerContext {
+  /** For further reads, with the asker's role. */
+  readonly api: ApiCaller;
+  readonly self: string;
+  readonly members: readonly string[];
+}
+
+interface FrameWords {
+  /** The commands that this frame stands for, without `robonet`. A refusal names the first. */
+  readonly commands: readonly string[];
+  /** Templates with `(either|or)`, `[optional]` and `{slot}` for speech recognisers. The first is the read-back and the item of the switch menu. */
+  readonly examples: readonly [string, ...string[]];
+  /** One word of each list must be said, in any order and any inflection. */
+  readonly nouns?: readonly string[];
+  /** Words that may be said, because the answer or the change covers them anyway. Any other content word rules the frame out. */
+  readonly also?: string;
+  /** Wins over a query of the machines with the same words: always, or if the mesh has such names. */
+  readonly precedes?: true | NameType;
+}
+
+/** The words for one use of an API method. A method that is not read-only has `verbs`, one of which must begin the sentence; it is confirmed. */
+type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, FrameSlot>>> = FrameWords & {
+  readonly method: Method;
+  readonly slots?: Slots;
+  input(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
+  answer(
+    output: Method extends StreamingMethod ? readonly OutputOf<Api[Method]>[] : OutputOf<Api[Method]>,
+    slots: FrameValues<Slots>,
+    context: AnswerContext,
+  ): Answer | Promise<Answer>;
+} & NoInfer<
+    (Api[Method] extends { risk: 'read' } ? { readonly verbs?: never } : { readonly verbs: string }) &
+      (Method extends StreamingMethod ? { readonly isStream: true } : { readonly isStream?: never })
+  >;
+
+/** A frame of any method. Create it with `frame`. */
+export interface AnyFrame extends FrameWords {
+  readonly method: string;
+  readonly verbs?: string;
+  readonly isStream?: true;
+  readonly slots?: Readonly<Record<string, FrameSlot>>;
+  input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
+  answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer>;
+}
+
+/** Checks a frame against its method's contract. */
+export function frame<Method extends ApiMethod, const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
+  declaration: Frame<Method, Slots>,
+): AnyFrame {
+  return declaration as unknown as AnyFrame;
+}
+
+/** Ways to ask how something is doing. */
+export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, alive, dead, running, working, broken, wrong, problem,
+  issue, trouble, fail, failure, crash, stuck, happy, online, offline, active, going, doing, check, overview, summary, info, information, detail, describe, progress, news`;
+
+/** Ways to ask for what a program printed. */
+export const LOG_WORDS = 'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging';
+
 /**
  * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:
  * sentences use all that `queries.installed` lists.
  */
 export interface Vocabulary {
-  readonly intents: readonly AnyIntent[];
+  /** Its heading in the switch menu. */
+  readonly topic?: string;
+  readonly frames?: readonly AnyFrame[];
+  readonly intents?: readonly AnyIntent[];
 }

@@ -1,31 +1,126 @@
 /** Sentences about alerts. */
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
-import { HOUR } from '#core/time/time.ts';
+import { listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+
+const ALERT: NameType = {
+  nouns: 'alert, alarm',
+  list: async (api) => [...new Set((await api.call('alerts.list', {})).alerts.map(({ rule }) => rule))],
+  aliases: (rule) => rule.split(/[-_]/),
+};
+const RULE: NameType = { ...ALERT, nouns: 'rule', list: async (api) => (await api.call('alerts.rules', {})).rules.map(({ name }) => name) };
+const ALERTS = 'alert, alarm, notification, alerting';
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'alerts',
+  frames: [
+    frame({
       method: 'alerts.list',
-      phrases: ['alerts', '(firing|active) alerts'],
+      commands: ['alerts'],
+      examples: [
+        '(list|show [me]) [the] alerts [on {node}] [{range}]',
+        '(are|were) there any alerts [{range}]',
+        '(what|which) alerts are (firing|active)',
+        'is anything (firing|alerting)',
+      ],
+      nouns: [`${ALERTS}, firing, fired, paged`],
+      also: 'active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing',
+      slots: { node: { type: 'node' }, range: { type: 'range' } },
+      input: ({ range }) => (range === undefined ? {} : { all: true }),
+      answer: ({ alerts: all }, { node, range }) => {
+        const overlaps = (from: number, to: number | null): boolean =>
+          range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
+        const alerts = all.filter(
+          ({ nodes, state, startedAt, endedAt }) =>
+            (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
+        );
+        const none = `No alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
+        return {
+          text: alerts.length === 0 ? none : `${alerts.map(({ summary }) => summary).join('. ')}.`,
+          rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
+        };
+      },
+    }),
+    frame({
+      method: 'alerts.list',
+      commands: ['alerts'],
+      examples: ['(list|show) the silences', 'which alerts are silenced'],
+      nouns: ['silences, muted, snoozed'],
+      also: `${ALERTS}, active, until, when, long`,
       input: () => ({}),
-      answer: ({ alerts }) => ({
-        text: alerts.length === 0 ? 'No alerts are firing.' : `${alerts.map(({ summary }) => summary).join('. ')}.`,
-        rows: alerts.map(({ id, rule, severity, summary }) => ({ id, rule, severity, summary })),
+      answer: ({ silences }) => ({
+        text: listing(
+          'silence',
+          silences.map(({ rule, node, until }) => `${rule ?? 'all alerts'} on ${node ?? 'all nodes'} until ${momentWords(until)}`),
+        ),
+        rows: silences.map(({ id, by }) => ({ id, by })),
       }),
     }),
-    intent({
+    frame({
+      method: 'alerts.rules',
+      commands: ['alerts rules'],
+      examples: ['(list|show [me]) [the] alert rules'],
+      nouns: [ALERTS, 'rule, threshold, receiver, configured, set up, defined'],
+      also: 'active, effect, go, sent',
+      input: () => ({}),
+      answer: ({ rules, receivers }) => ({
+        text: `${listing(
+          'alert rule',
+          rules.map(({ name }) => name),
+        )} ${listing('receiver', receivers)}`,
+        rows: rules.map(({ name, when, problem, severity }) => ({
+          rule: name,
+          when: when === undefined ? (problem ?? null) : `${when.metric} ${when.operator} ${String(when.threshold)}`,
+          severity,
+        })),
+      }),
+    }),
+    frame({
       method: 'alerts.acknowledge',
-      phrases: ['(acknowledge|ack) alert {alert}'],
-      slots: { alert: 'word' },
-      input: ({ alert = '' }) => ({ alert }),
+      commands: ['alerts acknowledge'],
+      examples: ['acknowledge the alert {alert}'],
+      verbs: 'acknowledge, ack',
+      also: 'that, this, about',
+      slots: { alert: { type: ALERT, isRequired: true, after: 'alert' } },
+      input: ({ alert }) => ({ alert }),
       answer: ({ summary }) => ({ text: `Acknowledged: ${summary}.` }),
     }),
-    intent({
+    frame({
       method: 'alerts.silence',
-      phrases: ['silence alerts for {time}', 'silence alerts on {node} for {time}'],
-      slots: { node: 'node', time: 'duration' },
-      input: ({ node, time = HOUR }) => ({ node, forMs: time }),
-      answer: ({ node }) => ({ text: `Alerts on ${node ?? 'all nodes'} are silenced.` }),
+      commands: ['alerts silence'],
+      examples: ['silence [{rule}] alerts [on {node}] for {time}'],
+      verbs: 'silence, mute, snooze, pause, suppress, quiet, hush',
+      nouns: [ALERTS],
+      also: 'all, from, about, next, all nodes',
+      slots: { rule: { type: RULE }, node: { type: 'node' }, time: { type: 'duration', fallback: '1 hour' } },
+      input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
+      answer: ({ node, rule }, { time }) => ({ text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.` }),
+    }),
+    frame({
+      method: 'alerts.silence',
+      commands: ['alerts silence'],
+      examples: ['silence {node} for {time}'],
+      verbs: 'silence, mute, snooze',
+      also: 'next',
+      slots: { node: { type: 'node', isRequired: true }, time: { type: 'duration', isRequired: true } },
+      input: ({ node, time }) => ({ node, forMs: time }),
+      answer: (_, { node, time }) => ({ text: `All alerts on ${node} are silenced for ${formatDuration(time)}.` }),
+    }),
+
+    frame({
+      method: 'alerts.notify',
+      commands: ['alerts test'],
+      examples: ['send a test alert'],
+      verbs: 'send, fire, trigger',
+      nouns: ['test', ALERTS],
+      also: 'me, message',
+      input: () => ({ source: 'test', summary: 'This is a test notification.' }),
+      answer: ({ receivers }) => ({
+        text:
+          receivers.length === 0
+            ? 'No receiver is configured, so nothing was sent.'
+            : `Queued for ${listOf(receivers)}; \`robonet alerts test\` also checks the delivery.`,
+      }),
     }),
   ],
 };

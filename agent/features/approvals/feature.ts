@@ -8,6 +8,7 @@ export const approvals: Feature = {
   exports: ['answer-command.ts', 'approval.ts', 'command-words.ts', 'dependants.ts', 'operator-command.ts', 'run-operation.ts', 'signing.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   wire: { 'turn.drill': 'work' },

@@ -7,6 +7,7 @@ export const backups: Feature = {
   requires: ['approvals', 'objects'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {

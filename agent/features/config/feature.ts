@@ -9,6 +9,7 @@ export const config: Feature = {
   exports: ['catalog.ts', 'errors.ts', 'options.ts', 'submit-change.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),

@@ -1,16 +1,85 @@
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
+/** Sentences about language models. */
+import { counted, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import { type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { DAY } from '#core/time/time.ts';
+import type { StrikerList } from './contract.ts';
+
+const MODELS = 'model, language model, ai model, llm, striker, forge';
+const MODEL: NameType = {
+  nouns: 'model',
+  list: async (api) => [...new Set((await api.call('forge.list', {})).strikers.flatMap(({ models }) => models.map(({ id }) => id)))],
+  aliases: (id) => [id.replace(/:.*/, '')],
+};
+
+function modelsAnswer({ strikers, unreachable }: StrikerList, asked: { readonly node?: string | undefined; readonly model?: string }): Answer {
+  const rows = strikers
+    .flatMap(({ node, state, models }) => models.map(({ id }) => ({ model: id, node, state })))
+    .filter(({ node, model }) => node === (asked.node ?? node) && model === (asked.model ?? model));
+  const ready = rows.filter(({ state }) => state === 'ready').map(({ model, node }) => `${model} on ${node}`);
+  const none =
+    asked.model === undefined ? `No language model is available${asked.node === undefined ? '' : ` on ${asked.node}`}.` : `${asked.model} is not ready.`;
+  return { text: (ready.length === 0 ? none : `Available language models: ${ready.join(', ')}.`) + unknownFor(unreachable), rows };
+}
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'language models',
+  frames: [
+    frame({
       method: 'forge.list',
-      phrases: ['language models', 'strikers', '[which] (language|ai) models [are] [available]'],
+      commands: ['forge list'],
+      examples: ['(list|show [me]) [the] language models [on {node}]', '(what|which) [language] models (are available|do i have)'],
+      nouns: ['models, language model, ai model, llm, striker, forge'],
+      also: `${STATE_WORDS}, available, loaded, installed, ready, use, serve, served, serving, local, ai, ask, server, host`,
+      slots: { node: { type: 'node' } },
       input: () => ({}),
-      answer: ({ strikers }) => {
-        const rows = strikers.flatMap(({ node, state, models }) => models.map(({ id }) => ({ model: id, node, state })));
-        const ready = [...new Set(rows.filter(({ state }) => state === 'ready').map(({ model }) => model))];
-        return { text: ready.length === 0 ? 'No language model is available.' : `Available language models: ${ready.join(', ')}.`, rows };
-      },
+      answer: modelsAnswer,
+    }),
+    frame({
+      method: 'forge.list',
+      commands: ['forge list'],
+      examples: ['which models can i use'],
+      nouns: ['models', 'we have, i have, available, installed, loaded, i use, we use, i ask, there, served, serving, ready'],
+      precedes: true,
+      input: () => ({}),
+      answer: (list) => modelsAnswer(list, {}),
+    }),
+    frame({
+      method: 'forge.list',
+      commands: ['forge list'],
+      examples: ['where is the model {model} running'],
+      nouns: [`${STATE_WORDS}, where, available, loaded, ready, serve, which node`],
+      slots: { model: { type: MODEL, isRequired: true } },
+      input: () => ({}),
+      answer: modelsAnswer,
+    }),
+    frame({
+      method: 'forge.usage',
+      commands: ['forge usage'],
+      examples: ['[show] [the] token usage [{range}]', 'how many tokens (did|have) (i|we) (use|used) [{range}]'],
+      nouns: [`token, ${MODELS}, ai`, 'token, usage, used, spent, consumed, energy'],
+      also: 'use, using, most, burn, burned, user, total',
+      slots: { range: { type: 'range' } },
+      input: ({ range }, now) => (range === undefined ? {} : { days: Math.min(400, Math.max(1, Math.ceil((now - range.from) / DAY))) }),
+      answer: ({ rows, unreachable }, { range }) => ({
+        text: `${counted(
+          rows.reduce((sum, row) => sum + row.promptTokens + row.completionTokens, 0),
+          'token',
+        )} in ${counted(
+          rows.reduce((sum, row) => sum + row.requests, 0),
+          'request',
+        )}, ${range === undefined ? 'in the last 30 days' : `counted in whole days from about ${momentWords(range.from)} until now`}.${unknownFor(unreachable)}`,
+        rows,
+      }),
+    }),
+    frame({
+      method: 'forge.ask',
+      commands: ['forge ask'],
+      examples: ['ask the model {prompt}'],
+      verbs: 'ask',
+      nouns: [`${MODELS}, ai, local model`],
+      slots: { prompt: { type: 'text', isRequired: true } },
+      input: ({ prompt }) => ({ prompt }),
+      answer: ({ text }) => ({ text }),
     }),
   ],
 };

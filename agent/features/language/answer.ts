@@ -7,8 +7,9 @@ import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
 import type { Question, Row } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
 import type { ListedProblem } from '#agent/features/status/health/verdict.ts';
+import { counted, listOf } from '#agent/platform/answers.ts';
 import { describeNodes } from './describe.ts';
-import { counted, filterWords, listOf, measureWords, predicateOf, valueWords } from './wording.ts';
+import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts';
 
 type Answers = Conclusion['answered'][number]['answers'];
 

@@ -11,6 +11,8 @@ export interface SentencePlan {
   /** The same for the same sentence on every node. */
   readonly id: string;
   readonly steps: Graph;
+  /** After a correction, the whole sentence to pass to `language.run`. */
+  readonly sentence?: string;
   /** One sentence to read back, such as "Reboot 2 nodes: attic and cellar." */
   readonly summary: string;
   /** The selected nodes, before any condition is checked. */
@@ -44,6 +46,8 @@ export interface SpeechGrammar {
   readonly templates: readonly { readonly template: string; readonly changes: boolean }[];
   /** The spoken entries of each list, such as `node: ['pi attic']`. The parser accepts them in this form. */
   readonly lists: Readonly<Record<string, readonly string[]>>;
+  /** One plain template for each operation of a feature. The order does not depend on the mesh, and a list may be empty. */
+  readonly menu?: readonly { readonly topic: string; readonly label: string; readonly template: string }[];
 }
 
 const sentence = z.string().max(LIMITS.charactersMax);
@@ -54,7 +58,7 @@ export const contract = {
       summary: 'Parse a sentence into a plan, choices or a refusal. Nothing runs.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ sentence }),
+      input: z.strictObject({ sentence, previous: sentence.optional().describe('the sentence that this one may correct') }),
       output: z.custom<Interpretation>(),
     },
     'language.run': {

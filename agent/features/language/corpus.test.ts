@@ -4,7 +4,8 @@ import { graphId } from '#agent/features/plans/graph.ts';
 import { scheduledGraph } from '#agent/features/plans/graph-schema.ts';
 import { corpus, corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
-import { changesSomething, readSentence } from './read-sentence.ts';
+import { readSentence } from './read-sentence.ts';
+import { changesSomething } from './reading.ts';
 
 const NO_PLAN = /^(refused|unclear|unknown)$/;
 const graphs = corpus.filter(({ meaning }) => meaning.includes('|') && !meaning.includes(' do '));

@@ -3,7 +3,8 @@ import { rankRows } from '#agent/features/plans/findings.ts';
 import { named } from '#agent/features/plans/verbs.ts';
 import type { Question, Row } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
-import { counted, listOf, measureWords } from './wording.ts';
+import { counted, listOf } from '#agent/platform/answers.ts';
+import { measureWords } from './wording.ts';
 
 interface NodeRows {
   readonly name: string;

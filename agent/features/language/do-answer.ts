@@ -17,7 +17,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { answerOf, detailsOf } from './answer.ts';
 import type { Mesh } from './planner.ts';
 import type { PlanReading } from './reading.ts';
-import { bound, callByName, requestIn } from './stage.ts';
+import { answerFor, bound, callByName, requestIn } from './stage.ts';
 
 interface Plan {
   readonly sentence: string;
@@ -55,6 +55,7 @@ export async function callIntent(
   client: AgentClient,
   plan: Plan,
   intent: NonNullable<PlanReading['intent']>,
+  mesh: Mesh,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<ExitCode> {
@@ -74,11 +75,11 @@ export async function callIntent(
     sayWould(context, printable(`call ${callWords(call)}`));
     return EXIT.ok;
   }
-  output.note(...lines.map(output.notePalette.dim));
+  if (!intent.isReadOnly) output.note(...lines.map(output.notePalette.dim));
   if (!intent.isReadOnly) await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
-  const result = await callByName(bound(client, { signal }), call.method, call.input);
+  const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent);
   if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
-  const { text, rows = [] } = intent.answer(result);
+  const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }));
   output.document('sentence', { ...plan, answer: text, rows });
   const keys = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const table = renderTable(
@@ -87,5 +88,6 @@ export async function callIntent(
     output.palette.dim,
   );
   output.line(printable(text), ...(rows.length === 0 ? [] : table));
+  if (intent.isReadOnly) output.note(output.notePalette.dim(printable(`plan ${plan.id}: reads only, changes nothing (${intent.phrase})`)));
   return EXIT.ok;
 }

@@ -5,7 +5,7 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { STRIKER_SKILL } from '#agent/features/forge/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, graphId, stagesOf, stepOf, stepsOf, stepWords } from '#agent/features/plans/graph.ts';
+import { type Graph, stagesOf, stepOf, stepsOf, stepWords } from '#agent/features/plans/graph.ts';
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -16,30 +16,40 @@ import { printable } from '#core/terminal/table.ts';
 import { callIntent, printAnswer, type StageRun } from './do-answer.ts';
 import { costWords, outlookOf, targetsOf } from './outlook.ts';
 import { faultOf, interpret, loadMesh, type Mesh } from './planner.ts';
+import { loadPrevious, savePrevious } from './previous-sentence.ts';
 import { mayBeProposed } from './read-sentence.ts';
-import type { Rejection } from './reading.ts';
+import { planId, type Rejection } from './reading.ts';
 import { bound, conclude } from './stage.ts';
 import { asSchedule } from './wait.ts';
+import { summaryOf } from './wording.ts';
 
 export async function doSentence(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const api = bound(client, { signal });
-  const mesh = await loadMesh(api);
+  const mesh = await loadMesh(api, Date.now());
   let sentence = invocation.arguments.join(' ');
-  let reading = await interpret(sentence, mesh, features, api);
+  // A script's sentences do not depend on each other.
+  const isDialogue = !output.json || process.stdin.isTTY;
+  let reading = await interpret(sentence, mesh, features, api, isDialogue ? loadPrevious(invocation.env) : undefined);
+  if (reading.kind === 'graph' && reading.sentence !== undefined) {
+    sentence = reading.sentence;
+    output.note(printable(`reading this as "${sentence}"`));
+  }
+  if (isDialogue) savePrevious(invocation.env, sentence);
   const model = invocation.text('model');
   const hasStriker = mesh.status.nodes.some(({ capabilities }) => capabilities?.skills.includes(STRIKER_SKILL));
   if ((model !== undefined || hasStriker) && mayBeProposed(sentence, reading, mesh.lexicon))
     reading = (await (await import('./model.ts')).propose({ sentence, around: mesh.lexicon, api, url: model }, context)) ?? reading;
   if (reading.kind !== 'graph') {
     sentence = await choose(reading, context);
+    savePrevious(invocation.env, sentence);
     reading = await interpret(sentence, mesh, features, api);
     if (reading.kind !== 'graph') throw faultOf(reading);
   }
   for (const [typed, read] of reading.corrections ?? []) output.note(printable(`reading "${typed}" as "${read}"`));
   const { graph } = reading;
-  const plan = { sentence, id: graphId(graph), steps: graph };
+  const plan = { sentence, id: planId(reading), steps: graph };
   const path = invocation.text('save');
   if (path !== undefined) {
     const { saveWorkflow } = await import('#agent/features/workflows/save-plan.ts');
@@ -50,7 +60,7 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
       invocation.flag('dryRun') || invocation.flag('plan'),
     );
   }
-  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, invocation, context);
+  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, invocation, context);
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
     return (await import('./do-schedule.ts')).keepSchedule({ client, ...plan, steps: asSchedule(graph, Date.now()) }, invocation, context);
   return runNow(client, plan, mesh, invocation, context);
@@ -87,7 +97,8 @@ async function runNow(
     output.line(...lines);
     return EXIT.ok;
   }
-  output.note(...lines.map(output.notePalette.dim));
+  const isReadOnly = stepOf(plan.steps, 'act') === undefined;
+  if (!isReadOnly) output.note(...lines.map(output.notePalette.dim));
   let confirmation: Promise<void> | undefined;
   const confirm = (action: string): Promise<void> => (confirmation ??= confirmed(action, plan.id, invocation, context));
   let exit: ExitCode = EXIT.ok;
@@ -111,6 +122,8 @@ async function runNow(
       return ended === EXIT.ok;
     },
   });
+  if (isReadOnly)
+    output.note(output.notePalette.dim(printable(`${heading} (${summaryOf(plan.steps, targets, mesh.lexicon.verbs).slice(0, -1).replace(/^C/, 'c')})`)));
   return exit;
 }
 

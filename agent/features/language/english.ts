@@ -154,7 +154,7 @@ export const CHANGES: readonly (readonly [nearest: OperationName, words: string]
 export const UNSUPPORTED =
   phrases(`fan, swap, battery, wifi, wi-fi, internet, traffic, bandwidth, speed, weather, user, password, file, folder, directory, driver, firmware, bios,
   voltage, light, lamp, heater, printer, router, container, backup, smart, inode, cache, time, date, clock, cost, yesterday, ago, history, trend, average, peak, forecast, will,
-  until, public, external, outside, post, story, store, sport, certificate, firewall, screen, sound`);
+  until, public, external, outside, post, story, store, sport, certificate, firewall, screen, sound, log level, logging level, audit log, audit trail`);
 
 /** Common systemd services, which are recognised without the word "service". */
 export const SERVICES =

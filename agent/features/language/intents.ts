@@ -23,7 +23,7 @@ const LEAD_IN =
   /^(?:(?:can|could|may) (?:i|we) (?:see|have|get)|(?:show|tell|give|get)(?: me| us)?(?: about)?|let me (?:see|know)|list|display|check|see|know|read|(?:what|which|how many)(?: is| are)?|(?:is|are) there|do (?:i|we) have|any|all(?: of)?|the|my|our|current)(?= )/;
 const LEAD_OUT = /(?<= )(?:right now|now|at the moment|currently|are there|is there|do (?:i|we) have|exist)$/;
 /** Words that never name a thing, so "delete everything" cannot delete an item of that name. */
-const NOT_A_VALUE = /^(not|no|never|nothing|none|all|every|everything|it|them|this|that|these|those|and|or|if|on|of|in|to|from|is|are|the|a|an|,)$/;
+export const NOT_A_VALUE = /^(not|no|never|nothing|none|all|every|everything|it|them|this|that|these|those|and|or|if|on|of|in|to|from|is|are|the|a|an|,)$/;
 
 export function loadIntent(intent: AnyIntent, isReadOnly: boolean): LoadedIntent {
   return { intent, isReadOnly, templates: intent.phrases.map(parseTemplate), lists: {} };
@@ -84,7 +84,10 @@ function variantsOf(words: readonly Word[]): readonly (readonly Word[])[] {
 
 /** A list's value as people say it: "camera-clips" is "camera clips". */
 export function spokenForm(value: string): string {
-  return value.toLowerCase().replaceAll(/[\s._-]+/g, ' ');
+  return value
+    .toLowerCase()
+    .replaceAll(/[\s._/:-]+/g, ' ')
+    .trim();
 }
 
 function valueOf(slot: Slot, taken: readonly Word[], sentence: string, lexicon: Lexicon): string | number | undefined {

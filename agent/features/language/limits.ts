@@ -1,5 +1,5 @@
 /** Bounds of sentences. */
-import { SECOND } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const SENTENCE_LIMITS = {
   /** Words of one sentence; a longer one is refused unread. */
@@ -18,6 +18,16 @@ export const SENTENCE_LIMITS = {
   typosMax: 4,
   /** Corrected sentences that are tried. */
   correctionsMax: 4,
+  /** Characters of a sentence that a correction is applied to. */
+  correctedCharactersMax: 200,
+  /** How long a sentence in a terminal can be corrected. */
+  correctableMs: 10 * MINUTE,
+  /** Items that are read from a streaming method; the answer says if there were more. */
+  streamItemsMax: 1_000,
+  /** How long a feature may take to list its names. */
+  namesMsMax: 5 * SECOND,
+  /** Names of one type in the speech grammar and the switch menu. */
+  spokenNamesMax: 60,
   /** A number without a unit is taken as a percentage only above this: "load over 2" is asked about. */
   barePercentMin: 16,
   /** How many "the hottest nodes" are. */

@@ -1,49 +1,106 @@
 /** Reads a sentence with the words of this mesh: its members, its installed queries and its features' vocabularies. Runs in the agent and in the command. */
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
-import { stepOf } from '#agent/features/plans/graph.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
+import type { NameType } from '#agent/platform/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { correctionIn } from './correction.ts';
+import { saidOf } from './fill-frame.ts';
+import { type CompiledFrame, compileFrame, isNameType, type Names } from './frame-words.ts';
+import { typesNeeded } from './frames.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
-import { readSentence, utteranceOf } from './read-sentence.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { commandsOf, nearestCommand } from './nearest.ts';
+import { type Declared, mayHideName, readExactly, readSentence, utteranceOf } from './read-sentence.ts';
 import type { Reading, Rejection } from './reading.ts';
+import { bound } from './stage.ts';
 
 export interface Mesh {
   readonly status: StatusAnswer;
   readonly lexicon: Lexicon;
+  /** Time ranges count back from here. */
+  readonly now: number;
 }
 
-export async function loadMesh(api: ApiCaller): Promise<Mesh> {
+export async function loadMesh(api: ApiCaller, now: number): Promise<Mesh> {
   const status = await api.call('status', {});
   const members = membersOf(status);
   const skills = members.flatMap(({ capabilities }) => capabilities?.skills ?? []);
   const installed = skills.some((skill) => skill.startsWith('query=')) ? await api.call('queries.installed', {}) : [];
   const pis = members.filter(({ capabilities }) => capabilities?.model?.startsWith('Raspberry Pi') === true).map(({ name }) => name);
   const verbs = installed.length === 0 ? BUILT_IN : { ...BUILT_IN, questions: [...BUILT_IN.questions, ...installed] };
-  return { status, lexicon: new Lexicon({ names: members.map(({ name }) => name), skills, pis }, verbs) };
+  return { status, now, lexicon: new Lexicon({ names: members.map(({ name }) => name), skills, pis }, verbs) };
 }
 
-/** Loads the features' vocabularies only if the grammar alone may not be right. */
-export async function interpret(sentence: string, { lexicon }: Mesh, features: readonly Feature[], api: ApiCaller): Promise<Reading> {
-  const own = readSentence(sentence, lexicon);
-  if (own.kind === 'graph' && own.corrections === undefined && stepOf(own.graph, 'scatter')?.questions.includes('services') !== true) return own;
+type Vocabularies = Pick<Declared, 'frames' | 'intents'>;
+
+const vocabularies = new WeakMap<readonly Feature[], Promise<Vocabularies>>();
+
+/** Asks only for the names that could change the reading. `previous` is the sentence that this one may correct. */
+export async function interpret(
+  sentence: string,
+  { lexicon, now }: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous?: string,
+): Promise<Reading> {
+  const own = readExactly(sentence, lexicon);
   const utterance = utteranceOf(sentence, lexicon);
   if (utterance === undefined) return own;
-  const intents = (await loadIntents(features)).map(async (intent) => (needsLists(intent, utterance, sentence, lexicon) ? withLists(intent, api) : intent));
-  return readSentence(sentence, lexicon, await Promise.all(intents));
+  const { frames, intents: unloaded } = await loadVocabularies(features);
+  const said = saidOf(sentence, utterance, lexicon, now);
+  const mayHaveName = own.kind !== 'graph' || mayHideName(sentence, own.graph);
+  const types = new Set(typesNeeded(said, frames, mayHaveName));
+  if (mayHaveName && own.kind === 'graph') for (const type of nameTypesOf(frames)) if (type.isProgram === true) types.add(type);
+  const earlier = correctionIn(sentence, previous)?.earlier ?? '';
+  const before = earlier === '' ? undefined : utteranceOf(earlier, lexicon);
+  if (before !== undefined) for (const type of typesNeeded(saidOf(earlier, before, lexicon, now), frames, true)) types.add(type);
+  const [names, intents] = await Promise.all([
+    loadNames([...types], api),
+    Promise.all(unloaded.map(async (intent) => (mayHaveName && needsLists(intent, utterance, sentence, lexicon) ? withLists(intent, api) : intent))),
+  ]);
+  const reading = readSentence(sentence, lexicon, { frames, intents, names, now }, previous);
+  return reading.kind === 'graph' ? reading : { ...reading, command: nearestCommand(said, frames, names, commandsOf(features)) };
 }
 
-export async function loadIntents(features: readonly Feature[]): Promise<readonly LoadedIntent[]> {
-  const loaded = features.map(async ({ vocabulary, contract }) => {
-    if (vocabulary === undefined) return [];
-    const [{ intents }, methods] = [(await vocabulary()).vocabulary, (await contract?.())?.contract.api];
-    // The method of another feature has no known risk, so it is confirmed.
-    return intents.map((intent) => loadIntent(intent, methods?.[intent.method]?.risk === 'read'));
+export function loadVocabularies(features: readonly Feature[]): Promise<Vocabularies> {
+  const load = async (): Promise<Vocabularies> => {
+    const loaded = await Promise.all(
+      features.map(async ({ name, vocabulary, contract }): Promise<Vocabularies> => {
+        const { topic = name, frames = [], intents = [] } = (await vocabulary?.())?.vocabulary ?? {};
+        const methods = intents.length === 0 ? undefined : (await contract?.())?.contract.api;
+        // The method of another feature has no known risk, so it is confirmed.
+        return {
+          frames: frames.map((one) => compileFrame(one, topic)),
+          intents: intents.map((one) => loadIntent(one, methods?.[one.method]?.risk === 'read')),
+        };
+      }),
+    );
+    return { frames: loaded.flatMap(({ frames }) => frames), intents: loaded.flatMap(({ intents }) => intents) };
+  };
+  const loading = vocabularies.get(features) ?? load();
+  vocabularies.set(features, loading);
+  return loading;
+}
+
+export function nameTypesOf(frames: readonly CompiledFrame[]): readonly NameType[] {
+  return [...new Set(frames.flatMap(({ slots }) => slots.map(({ type }) => type).filter(isNameType)))];
+}
+
+/** A type that the caller may not read, or that cannot be read now, is left out. */
+export async function loadNames(types: readonly NameType[], api: ApiCaller): Promise<Names> {
+  const entries = types.map(async (type): Promise<readonly (readonly [NameType, readonly string[]])[]> => {
+    try {
+      return [[type, await type.list(bound(api, { timeoutMs: LIMITS.namesMsMax }))]];
+    } catch (error) {
+      if (isFault(error)) return [];
+      throw error;
+    }
   });
-  return (await Promise.all(loaded)).flat();
+  return new Map((await Promise.all(entries)).flat());
 }
 
 /** A list that the caller may not read, or that cannot be read now, is empty. */
@@ -59,7 +116,13 @@ export async function withLists(loaded: LoadedIntent, api: ApiCaller): Promise<L
   return { ...loaded, lists: Object.fromEntries((await Promise.all(lists)).flat()) };
 }
 
-export function faultOf({ kind, message, choices }: Rejection): Fault {
+/** With the nearest command, unless there are choices. */
+export function messageOf({ message, choices, command }: Rejection): string {
+  return command === undefined || choices.length > 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} The nearest command is \`robonet ${command}\``;
+}
+
+export function faultOf(rejection: Rejection): Fault {
+  const [{ kind, choices }, message] = [rejection, messageOf(rejection)];
   const offered = choices.map((choice, at) => `${String(at + 1)}. "${choice}"`).join('  ');
   const text = choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;
   return new Fault(kind === 'refused' ? 'RN-TASK-008' : 'RN-TASK-007', text);

@@ -1,8 +1,12 @@
 /** From a sentence to a plan, a question back, or a refusal (docs/internals/sentences.md). Pure, and the same on every node. */
-import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
+import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { planFault } from '#agent/features/plans/type-check.ts';
 import type { Verbs } from '#agent/features/plans/verbs.ts';
+import { applyCorrection, correctionIn } from './correction.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
+import { type Said, saidOf } from './fill-frame.ts';
+import { type CompiledFrame, FILLER_KEYS, type Names, stemOf, wordsOfFrame } from './frame-words.ts';
+import { askForSlot, isSpecific, matchesOf, planOfMatches, wordingOf } from './frames.ts';
 import { type LoadedIntent, matchIntent } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -10,11 +14,13 @@ import { beginsOrder } from './parse-clauses.ts';
 import { ORDER_WORDS } from './parse-order.ts';
 import { parseSentence, SCHEDULE_WORDS } from './parse-schedule.ts';
 import { TIME_WORDS } from './parse-time.ts';
-import { applyEdits, ask, type Edit, ParseError, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import { applyEdits, ask, changesSomething, type Edit, ParseError, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { type Dictionary, suggest, type Suggestion } from './spelling.ts';
 import { literalsOf } from './template.ts';
+import { RANGE_WORDS } from './time-range.ts';
 import { NUMBER_WORDS, tokenize, type Word } from './tokenize.ts';
 
+const frameWords = new WeakMap<readonly CompiledFrame[], readonly string[]>();
 const dictionaries = new WeakMap<Verbs, ReadonlySet<string>>();
 
 interface Typo extends Suggestion {
@@ -23,11 +29,25 @@ interface Typo extends Suggestion {
 
 type Parse = (sentence: string) => Reading;
 
-export function readSentence(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[] = []): Reading {
-  const parse: Parse = (text) => readExactly(text, lexicon, intents);
+/** What the features add to the words of the machine queries. */
+export interface Declared {
+  readonly frames: readonly CompiledFrame[];
+  readonly intents: readonly LoadedIntent[];
+  readonly names: Names;
+  readonly now: number;
+}
+
+const NOTHING_DECLARED: Declared = { frames: [], intents: [], names: new Map(), now: 0 };
+
+/** `previous` is the sentence that this one may correct. */
+export function readSentence(sentence: string, lexicon: Lexicon, declared = NOTHING_DECLARED, previous?: string): Reading {
+  const parse: Parse = (text) => readExactly(text, lexicon, declared);
   const exact = parse(sentence);
-  if (exact.kind === 'graph') return exact;
-  const typos = exact.isNotAnOrder === true ? [] : typosIn(sentence, lexicon, intents);
+  const correction = correctionIn(sentence, previous);
+  const isOwnPlan = exact.kind === 'graph' && (previous === undefined || correction?.earlier !== previous || changesSomething(exact));
+  const amended = isOwnPlan || correction === undefined ? undefined : applyCorrection(correction, parse);
+  if (amended !== undefined || exact.kind === 'graph') return amended ?? exact;
+  const typos = exact.isNotAnOrder === true ? [] : typosIn(sentence, lexicon, declared);
   return corrected(sentence, typos, parse) ?? withChoices(exact, sentence, typos, parse);
 }
 
@@ -47,7 +67,7 @@ function corrected(sentence: string, typos: readonly Typo[], parse: Parse): Plan
     return reading.kind === 'graph' ? [{ edits, reading }] : [];
   });
   const [first] = plans;
-  if (first === undefined || new Set(plans.map(({ reading }) => graphId(reading.graph))).size > 1) return undefined;
+  if (first === undefined || new Set(plans.map(({ reading }) => planId(reading))).size > 1) return undefined;
   if (changesSomething(first.reading) && !first.edits.every(({ text }) => COURTESY_WORDS.has(text))) return undefined;
   return { ...first.reading, corrections: first.edits.map(({ start, end, text }) => [sentence.slice(start, end), text]) };
 }
@@ -58,7 +78,7 @@ function withChoices(rejection: Rejection, sentence: string, typos: readonly Typ
   const choices = new Map<string, string>();
   for (const candidate of [...respelt, ...rejection.choices]) {
     const reading = choices.size < LIMITS.choicesMax ? parse(candidate) : undefined;
-    if (reading?.kind === 'graph' && !choices.has(graphId(reading.graph))) choices.set(graphId(reading.graph), candidate);
+    if (reading?.kind === 'graph' && !choices.has(planId(reading))) choices.set(planId(reading), candidate);
   }
   const result = { ...rejection, choices: [...choices.values()] };
   const [typo] = typos;
@@ -66,10 +86,6 @@ function withChoices(rejection: Rejection, sentence: string, typos: readonly Typ
   const unknown = `"${typo.word.raw}" has no meaning here`;
   if (choices.size > 0) return rejection.kind === 'refused' ? { ...result, kind: 'unknown', message: unknown } : result;
   return rejection.message === unknown ? { ...result, message: `${unknown}; did you mean "${typo.words[0] ?? ''}"?` } : result;
-}
-
-export function changesSomething({ graph, intent }: PlanReading): boolean {
-  return stepOf(graph, 'act') !== undefined || intent?.isReadOnly === false;
 }
 
 /** Undefined if the sentence cannot be split into words. */
@@ -96,7 +112,20 @@ function wordsOf(sentence: string, lexicon: Lexicon): readonly Word[] {
   return words.length > 2 * LIMITS.wordsMax ? ask(`a sentence has at most ${String(LIMITS.wordsMax)} words.`) : words;
 }
 
-function readExactly(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[]): Reading {
+/** The systemd services and logging programs that a plan names. */
+function programsIn(graph: Graph): readonly string[] {
+  return [
+    ...stepsOf(graph, 'act').flatMap(({ action, words }) => (action === 'restart-service' ? words : [])),
+    ...conditionsOf(graph).flatMap(({ match = {} }) => match['service'] ?? match['program'] ?? []),
+  ];
+}
+
+/** Whether a word of this plan could be the name of something in the mesh instead. */
+export function mayHideName(sentence: string, graph: Graph): boolean {
+  return programsIn(graph).length > 0 || (stepOf(graph, 'act')?.action === 'reboot' && /\b(restart|bounce)\b/i.test(sentence));
+}
+
+export function readExactly(sentence: string, lexicon: Lexicon, declared = NOTHING_DECLARED): Reading {
   const attempt = (parse: (utterance: Utterance) => PlanReading | undefined): Reading | undefined => {
     try {
       return parse(removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName));
@@ -107,9 +136,34 @@ function readExactly(sentence: string, lexicon: Lexicon, intents: readonly Loade
     }
   };
   const own = attempt((utterance) => ({ kind: 'graph', graph: checked(parseSentence(utterance, lexicon), lexicon) })) ?? ask('');
-  // Features cannot change what a sentence of the grammar means, except that they know their own services better than systemd does.
-  if (intents.length === 0 || (own.kind === 'graph' && stepOf(own.graph, 'scatter')?.questions.includes('services') !== true)) return own;
-  return attempt((utterance) => matchIntent(utterance, sentence, intents, lexicon)) ?? own;
+  const { frames, intents, now } = declared;
+  if (frames.length + intents.length === 0) return own;
+  return attempt((utterance) => readDeclared(saidOf(sentence, utterance, lexicon, now), own, declared)) ?? own;
+}
+
+/** Undefined if the reading of the machine queries stands. */
+function readDeclared(said: Said, own: Reading, { frames, intents, names }: Declared): PlanReading | undefined {
+  const { sentence, utterance, lexicon } = said;
+  const matches = matchesOf(said, frames, { names });
+  if (own.kind !== 'graph') {
+    const plan = matchIntent(utterance, sentence, intents, lexicon) ?? planOfMatches(matches, said);
+    if (plan === undefined && own.isNotAnOrder !== true && !(own.kind === 'unclear' && own.choices.length > 0)) askForSlot(said, frames, names);
+    return plan;
+  }
+  const whole = { start: 0, end: sentence.length };
+  const isScheduled = (stepOf(own.graph, 'schedule') ?? stepOf(own.graph, 'wait')) !== undefined;
+  const specific = matches.filter((match) => !isScheduled && isSpecific(match, names) && match.compiled.verbs.size > 0 === changesSomething(own));
+  const [first] = specific;
+  const [node] = stepOf(own.graph, 'query')?.on ?? [];
+  if (first !== undefined && node !== undefined && stepOf(own.graph, 'act')?.action === 'reboot')
+    ask(`${node} is a node, and also runs on the mesh.`, whole, `reboot ${node}`, wordingOf(first.compiled, first.fills));
+  const isAboutUnits = stepOf(own.graph, 'scatter')?.questions.includes('services') === true;
+  const plan = planOfMatches(specific, said) ?? (isAboutUnits ? matchIntent(utterance, sentence, intents, lexicon) : undefined);
+  const program = programsIn(own.graph).find((word) => [...names].some(([type, list]) => type.isProgram === true && list.includes(word)));
+  if (plan !== undefined || program === undefined) return plan;
+  return changesSomething(own)
+    ? ask(`${program} runs on the mesh, so a sentence restarts all its replicas, now.`, whole, `restart ${program}`)
+    : ask(`${program} runs on the mesh, not under systemd.`, whole, `status of ${program}`, `logs of ${program}`);
 }
 
 function checked(graph: Graph, lexicon: Lexicon): Graph {
@@ -117,13 +171,18 @@ function checked(graph: Graph, lexicon: Lexicon): Graph {
   return fault === undefined ? graph : ask(fault);
 }
 
-function typosIn(sentence: string, lexicon: Lexicon, intents: readonly LoadedIntent[]): readonly Typo[] {
+function typosIn(sentence: string, lexicon: Lexicon, { frames, intents, names }: Declared): readonly Typo[] {
   const builtIn = dictionaries.get(lexicon.verbs) ?? dictionaryOf(lexicon);
   dictionaries.set(lexicon.verbs, builtIn);
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
-  const own = new Set([...lexicon.words('mesh'), ...declared].filter((word) => !builtIn.has(word)));
+  const framed = frameWords.get(frames) ?? [...new Set(frames.flatMap(({ frame }) => wordsOfFrame(frame)))];
+  frameWords.set(frames, framed);
+  const own = new Set([...lexicon.words('mesh'), ...declared, ...framed, ...[...names.values()].flat()].filter((word) => !builtIn.has(word)));
   const dictionary: Dictionary = { has: (word) => builtIn.has(word) || own.has(word), words: () => [...builtIn, ...own] };
-  const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined);
+  const isInflected = (text: string): boolean => FILLER_KEYS.question.has(text) || framed.some((word) => word[0] === text[0] && stemOf(word) === stemOf(text));
+  const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(
+    ({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined && !isInflected(text),
+  );
   return (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
     const suggestion = suggest(word.text, dictionary, lexicon);
     return suggestion === undefined ? [] : [{ word, ...suggestion }];
@@ -133,5 +192,17 @@ function typosIn(sentence: string, lexicon: Lexicon, intents: readonly LoadedInt
 function dictionaryOf(lexicon: Lexicon): ReadonlySet<string> {
   const words = lexicon.words('built-in');
   const plurals = words.filter((word) => word.length > 2 && !word.endsWith('s') && lexicon.get(word)?.kind === 'topic').map((word) => `${word}s`);
-  return new Set([...words, ...plurals, ...POLITE_WORDS, ...ORDER_WORDS, ...TIME_WORDS, ...SCHEDULE_WORDS, ...NUMBER_WORDS, 'unless', 'rebooted', 'restarted']);
+  return new Set([
+    ...words,
+    ...plurals,
+    ...POLITE_WORDS,
+    ...ORDER_WORDS,
+    ...TIME_WORDS,
+    ...RANGE_WORDS,
+    ...SCHEDULE_WORDS,
+    ...NUMBER_WORDS,
+    'unless',
+    'rebooted',
+    'restarted',
+  ]);
 }

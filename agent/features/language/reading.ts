@@ -1,14 +1,31 @@
 /** The possible results of parsing a sentence. */
-import type { Graph } from '#agent/features/plans/graph.ts';
-import type { Answer } from '#agent/platform/vocabulary.ts';
+import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
+import type { Answer, AnswerContext } from '#agent/platform/vocabulary.ts';
 
 export interface PlanReading {
   readonly kind: 'graph';
   readonly graph: Graph;
   /** Typos that were corrected, as typed and as read. */
   readonly corrections?: readonly (readonly [typed: string, read: string])[];
-  /** Present if a feature's intent matched. */
-  readonly intent?: { readonly phrase: string; readonly isReadOnly: boolean; answer(output: unknown): Answer };
+  /** The sentence that a correction has led to. */
+  readonly sentence?: string;
+  /** What the id is made of, if the graph depends on the present time. */
+  readonly timeless?: Graph;
+  /** Present if a feature's frame or phrase matched. */
+  readonly intent?: {
+    readonly phrase: string;
+    readonly isReadOnly: boolean;
+    readonly isStream?: boolean;
+    answer(output: unknown, context: AnswerContext): Answer | Promise<Answer>;
+  };
+}
+
+export function planId({ graph, timeless }: PlanReading): string {
+  return graphId(timeless ?? graph);
+}
+
+export function changesSomething({ graph, intent }: PlanReading): boolean {
+  return stepOf(graph, 'act') !== undefined || intent?.isReadOnly === false;
 }
 
 export interface Rejection {
@@ -19,6 +36,8 @@ export interface Rejection {
   readonly choices: readonly string[];
   /** A prohibition, or a question about a change. */
   readonly isNotAnOrder?: boolean;
+  /** The nearest command, without `robonet`. */
+  readonly command?: string | undefined;
 }
 
 export type Reading = PlanReading | Rejection;

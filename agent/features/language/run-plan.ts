@@ -3,6 +3,7 @@ import { failureWords } from '#agent/features/approvals/command-words.ts';
 import type { Conclusion } from '#agent/features/plans/conclusion.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
+import { listOf } from '#agent/platform/answers.ts';
 import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -13,9 +14,9 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { targetsOf } from './outlook.ts';
 import type { Mesh } from './planner.ts';
 import type { PlanReading } from './reading.ts';
-import { actionTargets, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
+import { actionTargets, answerFor, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
 import { asSchedule } from './wait.ts';
-import { listOf, sentenceOf, summaryOf } from './wording.ts';
+import { sentenceOf, summaryOf } from './wording.ts';
 
 type Result = Omit<SentenceResult, 'id'>;
 
@@ -33,8 +34,8 @@ export async function runPlan(run: Run): Promise<Result> {
   const api = bound(platform.as(context.principal).api, { signal: context.signal });
   const call = stepOf(graph, 'call');
   if (call !== undefined && intent !== undefined) {
-    const output = await callByName(api, call.method, call.input);
-    const { text, rows = [] } = intent.answer(output);
+    const output = await callByName(api, call, intent);
+    const { text, rows = [] } = await answerFor(intent, output, run.mesh, api);
     return { answer: text, rows, request: intent.isReadOnly ? null : requestIn(output) };
   }
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined) {

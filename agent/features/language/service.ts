@@ -1,15 +1,14 @@
 /** Sentences for clients that have no terminal, such as voice and the web console. Every inner call has the caller's role. */
 import { ERRANDS } from '#agent/features/actions/errands.ts';
-import { type Graph, graphId, stagesOf, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { named } from '#agent/features/plans/verbs.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';
 import { outlookOf, targetsOf } from './outlook.ts';
-import { faultOf, interpret, loadIntents, loadMesh, type Mesh, withLists } from './planner.ts';
-import { changesSomething } from './read-sentence.ts';
-import type { PlanReading, Reading, Rejection } from './reading.ts';
+import { faultOf, interpret, loadMesh, loadNames, loadVocabularies, type Mesh, messageOf, nameTypesOf, withLists } from './planner.ts';
+import { changesSomething, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { runPlan } from './run-plan.ts';
 import { speechGrammar } from './speech-grammar.ts';
 import { bound } from './stage.ts';
@@ -17,9 +16,9 @@ import { sentenceOf, summaryOf } from './wording.ts';
 
 export function start(platform: Platform): Service<'language'> {
   const apiOf = ({ principal, signal }: ApiContext): ApiCaller => bound(platform.as(principal).api, { signal });
-  const read = async (sentence: string, context: ApiContext): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
-    const mesh = await loadMesh(apiOf(context));
-    const reading = await interpret(sentence, mesh, platform.features, apiOf(context));
+  const read = async (sentence: string, context: ApiContext, previous?: string): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
+    const mesh = await loadMesh(apiOf(context), platform.clock.now().wall);
+    const reading = await interpret(sentence, mesh, platform.features, apiOf(context), previous);
     const errand = reading.kind === 'graph' ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined) : undefined;
     return {
       mesh,
@@ -28,8 +27,8 @@ export function start(platform: Platform): Service<'language'> {
   };
   return {
     api: {
-      'language.plan': async ({ sentence }, context) => {
-        const { mesh, reading } = await read(sentence, context);
+      'language.plan': async ({ sentence, previous }, context) => {
+        const { mesh, reading } = await read(sentence, context, previous);
         return reading.kind === 'graph' ? planOf(reading, mesh) : rejectionOf(reading);
       },
       'language.run': async ({ sentence, confirm }, context) => {
@@ -41,8 +40,14 @@ export function start(platform: Platform): Service<'language'> {
         return { id, ...(await runPlan({ sentence, reading, mesh, platform, context })) };
       },
       'language.grammar': async (_, context) => {
-        const intents = (await loadIntents(platform.features)).map((intent) => withLists(intent, apiOf(context)));
-        return speechGrammar((await loadMesh(apiOf(context))).lexicon, await Promise.all(intents));
+        const api = apiOf(context);
+        const { frames, intents } = await loadVocabularies(platform.features);
+        const [{ lexicon }, names, loaded] = await Promise.all([
+          loadMesh(api, platform.clock.now().wall),
+          loadNames(nameTypesOf(frames), api),
+          Promise.all(intents.map((intent) => withLists(intent, api))),
+        ]);
+        return speechGrammar(lexicon, { frames, names, intents: loaded });
       },
     },
   };
@@ -62,8 +67,9 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
   const { targets, risk } = outlookOf(graph, names, lexicon.verbs);
   return {
     kind: 'plan',
-    id: graphId(graph),
+    id: planId(reading),
     steps: graph,
+    ...(reading.sentence !== undefined && { sentence: reading.sentence }),
     summary: intent === undefined ? summaryOf(graph, names, lexicon.verbs) : sentenceOf(intent.phrase),
     targets,
     risk: intent?.isReadOnly === false ? 'change' : risk,
@@ -71,7 +77,8 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
   };
 }
 
-function rejectionOf({ kind, message, choices, isNotAnOrder }: Rejection): Interpretation {
+function rejectionOf(rejection: Rejection): Interpretation {
+  const [{ kind, choices, isNotAnOrder }, message] = [rejection, messageOf(rejection)];
   if (choices.length > 0) return { kind: 'choices', message, choices };
   const reason = kind === 'refused' ? (isNotAnOrder === true ? 'not-an-order' : 'unsupported') : kind === 'unknown' ? 'unknown-word' : 'incomplete';
   return { kind: 'refusal', reason, message };

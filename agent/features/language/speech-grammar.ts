@@ -2,13 +2,30 @@
 import { phrases } from '#agent/features/queries/declarations/question.ts';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { SpeechGrammar } from './contract.ts';
-import { type LoadedIntent, spokenForm } from './intents.ts';
+import { type CompiledFrame, type CompiledSlot, isNameType, type Names } from './frame-words.ts';
+import { spokenForm } from './intents.ts';
 import { type Lexicon, partsOf } from './lexicon.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import type { Declared } from './read-sentence.ts';
+import { parseTemplate, type Template } from './template.ts';
 import { NUMBER_WORDS } from './tokenize.ts';
 
 const QUESTIONS = [
   '[mesh] status',
-  'is everything (okay|all right)',
+  '(is everything|is everyone|are all [the] (nodes|machines)|is the mesh) (okay|all right|fine|healthy|working)',
+  '[is] [there] (anything|something) (broken|wrong)',
+  '[are there|do we have] any (problems|issues|errors|warnings) [on {node}]',
+  'how (is (everything|the mesh)|are the (nodes|machines)) [doing]',
+  '(how is [the] {node} doing|is [the] {node} (up|down|alive|all right|healthy))',
+  '(is (anything|any node|anyone)|are any nodes|who is|which (machines|ones) are) (offline|down|hot|busy)',
+  '[what is the|tell me the|give me the] {topic} (of|on|for) the {node}',
+  'how (hot|warm|full|busy) (is the {node}|are the (nodes|machines))',
+  'how much (memory|ram|space|disk space) (does [the] {node} have [left|free]|is (free|left|used) on [the] {node})',
+  '(is [the] {node}|is anything|are we) running (out of|low on) (space|disk space|memory)',
+  'what is (running|using the memory) on [the] {node}',
+  'which (machine|one) is the {superlative}',
+  '(which node|which machine|who) has the (most|least) free (memory|space)',
+  '(are there any updates|(does anything|do any nodes) need updating)',
   '(what is wrong|any problems) [with {node}]',
   '(how is|check) {node}',
   '[show [me] [the]|what is the|check [the]] {topic} [(of|on) ({node}|all nodes)]',
@@ -36,7 +53,7 @@ const ORDERS = [
 
 const TENS = NUMBER_WORDS.slice(20, 28);
 
-export function speechGrammar(lexicon: Lexicon, intents: readonly LoadedIntent[]): SpeechGrammar {
+export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit<Declared, 'now'>): SpeechGrammar {
   const installed = lexicon.verbs.questions.filter((question) => !BUILT_IN.questions.includes(question)).map(({ name }) => spokenForm(name));
   const lists: Record<string, readonly string[]> = {
     node: lexicon.names.map((name) => partsOf(name).map(spokenNumber).join(' ')),
@@ -49,6 +66,9 @@ export function speechGrammar(lexicon: Lexicon, intents: readonly LoadedIntent[]
     service: phrases('docker, apache, samba, plex, cron, cups'),
     tens: TENS.slice(2),
     number: [...NUMBER_WORDS.slice(1, 13), 'fifteen', ...TENS],
+    range: phrases(
+      'today, yesterday, last night, overnight, this morning, this week, recently, since yesterday, in the last hour, in the last two hours, in the last week',
+    ),
     duration: phrases('five minutes, ten minutes, thirty minutes, one hour, two hours, eight hours, one day'),
   };
   const declared = intents.flatMap(({ intent, isReadOnly, lists: loaded }, at) => {
@@ -62,9 +82,58 @@ export function speechGrammar(lexicon: Lexicon, intents: readonly LoadedIntent[]
     });
     return isSpeakable ? [{ template, changes: !isReadOnly }] : [];
   });
+  const spoken = frames.map((compiled) => spokenFrame(compiled, names, lists));
   return {
-    templates: [...QUESTIONS.map((template) => ({ template, changes: false })), ...ORDERS.map((template) => ({ template, changes: true })), ...declared],
+    menu: spoken.flatMap(({ item }) => item ?? []),
+    templates: [
+      ...QUESTIONS.map((template) => ({ template, changes: false })),
+      ...ORDERS.map((template) => ({ template, changes: true })),
+      ...spoken.flatMap(({ templates }) => templates),
+      ...declared,
+    ],
     lists,
+  };
+}
+
+/** Adds the lists that the frame's slots need. */
+function spokenFrame(
+  { frame, slots, topic, verbs }: CompiledFrame,
+  names: Names,
+  lists: Record<string, readonly string[]>,
+): { readonly templates: SpeechGrammar['templates']; readonly item: NonNullable<SpeechGrammar['menu']>[number] | undefined } {
+  const listFor = ({ type, name }: CompiledSlot): string | undefined => {
+    if (type === 'word' || type === 'text') return undefined;
+    if (typeof type === 'string') return type === 'nodes' ? 'node' : type;
+    const list = `${topic}${isNameType(type) ? (phrases(type.nouns)[0] ?? '') : name}`.replaceAll(/[^a-z0-9]/g, '');
+    const entries = isNameType(type) ? (names.get(type) ?? []).map(spokenForm) : Object.values(type.choices).map((words) => phrases(words)[0] ?? '');
+    lists[list] = entries.filter((entry) => /^[a-z0-9 ]{1,40}$/.test(entry)).slice(0, LIMITS.spokenNamesMax);
+    return list;
+  };
+  const listNames = new Map(slots.map((slot) => [slot.name, listFor(slot)]));
+  // Undefined if a required part cannot be spoken. The menu has one wording, and keeps slots whose lists are empty.
+  const write = (template: Template, isMenu: boolean): string | undefined => {
+    const parts = template.map((part) => {
+      if ('word' in part) return part.word;
+      if ('slot' in part) {
+        const list = listNames.get(part.slot);
+        return list !== undefined && (isMenu || (lists[list]?.length ?? 0) > 0) ? `{${list}}` : undefined;
+      }
+      const all = part.choices.flatMap((choice) => write(choice, isMenu) ?? []);
+      const said = all.filter((text) => text !== '');
+      if (all.includes('')) return said.length === 0 || (isMenu && said[0]?.includes('{') !== true) ? '' : `[${(isMenu ? said.slice(0, 1) : said).join('|')}]`;
+      return isMenu || said.length <= 1 ? said[0] : `(${said.join('|')})`;
+    });
+    return parts.includes(undefined) ? undefined : parts.filter(Boolean).join(' ');
+  };
+  const plain = write(parseTemplate(frame.examples[0]), true);
+  const label = frame.examples[0]
+    .replaceAll(/ ?\[[^\]]*\] ?/g, ' ')
+    .replaceAll(/\(([^|)]*)[^)]*\)/g, '$1')
+    .replaceAll(/\{\w+\}/g, '…')
+    .trim();
+  return {
+    templates: frame.examples.flatMap((example) => write(parseTemplate(example), false) ?? []).map((template) => ({ template, changes: verbs.size > 0 })),
+    item: plain === undefined ? undefined : { topic, label, template: plain },
   };
 }
 

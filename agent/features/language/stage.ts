@@ -3,10 +3,19 @@ import { type Conclusion, concludeFrom } from '#agent/features/plans/conclusion.
 import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/features/plans/graph.ts';
 import { selectNodes, selectorOf } from '#agent/features/plans/select.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
+import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { Answer } from '#agent/platform/vocabulary.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { Mesh } from './planner.ts';
+import type { Lexicon } from './lexicon.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import type { PlanReading } from './reading.ts';
+
+interface Mesh {
+  readonly status: StatusAnswer;
+  readonly lexicon: Lexicon;
+}
 
 const SLACK_MS = 3 * SECOND;
 
@@ -18,9 +27,27 @@ export function bound(api: ApiCaller<ClientOptions>, fixed: ClientOptions): ApiC
   };
 }
 
+type Intent = NonNullable<PlanReading['intent']>;
+
 /** Calls a method that a vocabulary names. The agent validates the input. */
-export function callByName(api: ApiCaller<ClientOptions>, method: string, input: unknown): Promise<unknown> {
-  return (api.call as (method: string, input: unknown) => Promise<unknown>)(method, input);
+export async function callByName(
+  api: ApiCaller<ClientOptions>,
+  { method, input }: { readonly method: string; readonly input: unknown },
+  { isStream, isReadOnly }: Intent,
+): Promise<unknown> {
+  if (isStream !== true) return (api.call as (method: string, input: unknown) => Promise<unknown>)(method, input);
+  const items: unknown[] = [];
+  for await (const item of (api.stream as (method: string, input: unknown) => AsyncIterable<unknown>)(method, input))
+    // A change runs to its end, and its last item is the result.
+    if (!isReadOnly) items[0] = item;
+    else if (items.push(item) > LIMITS.streamItemsMax) break;
+  return items;
+}
+
+export async function answerFor(intent: Intent, output: unknown, { status, lexicon }: Mesh, api: ApiCaller): Promise<Answer> {
+  const answer = await intent.answer(output, { api, self: status.self.name, members: lexicon.names });
+  const isCut = intent.isStream === true && Array.isArray(output) && output.length > LIMITS.streamItemsMax;
+  return isCut ? { ...answer, text: `${answer.text} Only the first part was read.` } : answer;
 }
 
 /** The id of the high-risk request that a method has made, if any. */

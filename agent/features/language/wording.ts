@@ -4,8 +4,8 @@ import { timingWords } from '#agent/features/plans/timing.ts';
 import { named, type Verbs } from '#agent/features/plans/verbs.ts';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
+import { counted, listOf } from '#agent/platform/answers.ts';
 
-const NAMED_MAX = 8;
 const COMPARISONS = { '>': 'above', '>=': 'of at least', '<': 'below', '<=': 'of at most', '=': 'of exactly', exists: '' } as const;
 const MEASURES: Readonly<Record<string, string>> = {
   ...{ 'disk.used': 'disk usage', 'disk.free': 'free disk space', 'disk.size': 'disk size', 'memory.used': 'memory usage', 'memory.free': 'free memory' },
@@ -25,16 +25,6 @@ const FINDINGS: Readonly<Record<string, string>> = {
   security: 'pending updates',
   services: 'failed services',
 };
-
-/** "attic, cellar and shed". */
-export function listOf(items: readonly string[], max = NAMED_MAX): string {
-  const shown = items.length > max + 1 ? [...items.slice(0, max), `${String(items.length - max)} more`] : items;
-  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`;
-}
-
-export function counted(count: number, noun: string): string {
-  return `${String(count)} ${noun}${count === 1 ? '' : 's'}`;
-}
 
 export function measureWords({ question, column }: Pick<Condition, 'question' | 'column'>): string {
   return MEASURES[`${question}.${column}`] ?? (question === column ? question : `${question} ${column}`);

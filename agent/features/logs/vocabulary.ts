@@ -1,25 +1,123 @@
-/** Sentences about the timeline. */
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
-import { HOUR } from '#core/time/time.ts';
+/** Sentences about the timeline and the logs of the past. */
+import { counted, rangeWords, unknownFor } from '#agent/platform/answers.ts';
+import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
+import { type Answer, type AnswerContext, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { timelineAnswer } from './timeline-answer.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
+import type { Line } from './contract.ts';
+import { LOG_LIMITS as LIMITS } from './limits.ts';
+
+const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
+const nodes = { type: 'nodes' } as const;
+const LEVELS = { error: 'error, failure', warning: 'warning, problem, issue' };
+const LINES = 'log, logged, logging, message, line, entry';
+
+interface Asked {
+  readonly nodes: readonly string[] | undefined;
+  readonly range: TimeRange;
+}
+
+function timelineInput({ nodes, range }: Asked): InputOf<Api['logs.timeline']> {
+  return { from: range.from, to: range.to, nodes: nodes?.slice(), limit: LIMITS.linesMax };
+}
+
+/** Only the other nodes have recorded that a node was offline. */
+const answerAbout =
+  (subject: 'outages' | 'everything') =>
+  async (own: OutputOf<Api['logs.timeline']>, asked: Asked, { api, self }: AnswerContext): Promise<Answer> => {
+    const timeline = asked.nodes === undefined ? own : await api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined }));
+    return timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' });
+  };
+
+function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]; truncated: boolean; unreachable: readonly string[] }, what: string): Answer {
+  const last = lines.at(-1);
+  const count = `${truncated ? 'More than ' : ''}${counted(lines.length, 'line')}`;
+  return {
+    text:
+      (last === undefined ? `The agents' logs have no line ${what}.` : `${count} ${what}; the latest is from ${last.node}: ${last.text}.`) +
+      unknownFor(unreachable),
+    rows: lines.map(({ at, node, level, text }) => ({ time: formatLocal(at).slice(0, 19), node, level, text })),
+  };
+}
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'history',
+  frames: [
+    frame({
       method: 'logs.timeline',
-      phrases: ['timeline', 'what happened', 'what happened in last {since}'],
-      slots: { since: 'duration' },
-      input: ({ since = HOUR }) => ({ from: Date.now() - since, limit: 50 }),
-      answer: ({ lines }) => {
-        const notable = lines.findLast(({ level }) => level === 'warning' || level === 'error');
-        return {
-          text:
-            notable === undefined
-              ? 'There were no recent warnings.'
-              : `The latest warning came from ${notable.node}: ${notable.text.replace(/^[A-Z_]+: /, '')}.`,
-          rows: lines.map(({ at, node, text }) => ({ time: formatLocal(at).slice(0, 19), node, event: text })),
-        };
+      commands: ['timeline', 'events'],
+      examples: [
+        'what happened [on {nodes}] {range}',
+        'what happened',
+        '(show [me] the|show) (timeline|events) [{range}]',
+        'did anything (happen|go wrong|break) [{range}]',
+        'what did i miss',
+      ],
+      nouns: [
+        'happen, event, timeline, incident, went on, went wrong, gone wrong, go wrong, been going on, i miss, recap, catch me up, what changed, anything change, broke, break, mesh history',
+      ],
+      also: 'recent, latest, new, unusual, interesting, important, bad, odd, strange, weird, summary, summarize, summarise, history, notable, should, went, up',
+      slots: { nodes, range: day },
+      input: timelineInput,
+      answer: answerAbout('everything'),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: [
+        'outages [of {nodes}] {range}',
+        'did (anything|any node|[the] {nodes}) go (offline|down) [{range}]',
+        'were there any outages [{range}]',
+        'when did [the] {nodes} go (offline|down)',
+      ],
+      nouns: [
+        `outage, downtime, go offline, went offline, gone offline, go down, went down, gone down, drop off, drop out, dropped, disconnect, been offline, been down, come back, came back,
+    power cut, blackout, lose power, lost power, lose connection, lost connection, disappear, go missing, went missing, last seen, last online`,
+      ],
+      also: 'when, why, last, long, often, time, ever, network, offline, online, up, pi, point, recent',
+      slots: { nodes, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: timelineInput,
+      answer: answerAbout('outages'),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: ['was ({nodes}|anything) offline {range}'],
+      nouns: ['offline, down, unreachable, online, stay up, up, reboot, restarted, crash'],
+      also: 'when, why, long, time, point, whole, stay, go, pi',
+      slots: { nodes, range: { type: 'range', isRequired: true } },
+      input: timelineInput,
+      answer: answerAbout('outages'),
+    }),
+    frame({
+      method: 'logs.search',
+      commands: ['logs'],
+      examples: ['[{level}] logs [of {nodes}] {range}', '[were there] any (errors|warnings) [on [the] {nodes}] {range}'],
+      nouns: [`${LINES}, ${LEVELS.error}, ${LEVELS.warning}`],
+      also: 'agent, say, said, throw, only',
+      slots: { nodes, level: { type: { choices: LEVELS } }, range: { type: 'range', isRequired: true } },
+      input: ({ nodes = [], level, range }) => ({
+        from: range.from,
+        to: range.to,
+        nodes,
+        level: level === undefined ? 'info' : level.includes('warning') ? 'warning' : 'error',
+      }),
+      answer: (found, { level, range }) =>
+        linesAnswer(found, `${level === undefined ? '' : `with ${level.includes('warning') ? 'a warning or ' : ''}an error `}${range.text}`),
+    }),
+    frame({
+      method: 'logs.search',
+      commands: ['logs'],
+      examples: ['search the logs [of {nodes}] for {text} [{range}]'],
+      nouns: [LINES, 'search, grep, find, look, mention, contain, matching, with, about'],
+      also: 'through, word, text, agent',
+      slots: {
+        nodes,
+        text: { type: 'word', isRequired: true, after: 'for, grep, search, find, mention, mention of, contain, matching, with, about, word' },
+        range: { type: 'range' },
       },
+      input: ({ nodes = [], text, range }) => ({ from: range?.from, to: range?.to, nodes, text }),
+      answer: (found, { text, range }) => linesAnswer(found, `with "${text}"${rangeWords(range)}`),
     }),
   ],
 };

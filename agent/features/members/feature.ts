@@ -8,6 +8,7 @@ export const members: Feature = {
   exports: ['holdings.ts', 'node-command.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
 };

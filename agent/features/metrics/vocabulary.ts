@@ -1,24 +1,130 @@
 /** Sentences about the metrics history. */
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
-import { HOUR } from '#core/time/time.ts';
-import { formatValue, METRIC_NAMES, METRICS } from './catalog.ts';
+import { isWithin, listOf, momentWords } from '#agent/platform/answers.ts';
+import { type Answer, type AnswerContext, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { DAY, MINUTE } from '#core/time/time.ts';
+import { formatValue, METRIC_NAMES, type MetricName, METRICS } from './catalog.ts';
+import type { History } from './contract.ts';
+
+const MEASURES = {
+  cpu: 'cpu, processor, busy, busiest, idle',
+  load: 'load',
+  memory: 'memory, ram, mem',
+  disk: 'disk, space, full, storage, sd card, fill up, filling',
+  temperature: 'temperature, temp, hot, hottest, warm, heat, cool, cold, overheat, degrees',
+  network_in: 'network, traffic, bandwidth',
+  power: 'power, watts, energy',
+  under_voltage: 'under-voltage, undervoltage, voltage',
+} satisfies Partial<Record<MetricName, string>>;
+const HISTORY = 'metrics, history, graph, chart, plot, trend, stats, statistics, over time, peak';
+const ALSO = `${HISTORY}, use, usage, used, using, high, highest, max, maximum, low, lowest, min, minimum, average, mean, spike, go, went, reach, run, ran, change, grow, grown, too, when, level, doing, draw, pi`;
+const measures = { type: { choices: MEASURES } } as const;
+
+interface Asked {
+  readonly nodes: readonly string[] | undefined;
+  readonly measures: readonly string[] | undefined;
+  readonly range: TimeRange;
+}
+
+function inputOf({ nodes, range }: Asked, now: number): { node: string | undefined; sinceMs: number } {
+  return { node: nodes?.[0], sinceMs: Math.min(30 * DAY, Math.max(MINUTE, now - range.from)) };
+}
+
+/** Without a name, the question is about all nodes. */
+async function answerOf(first: History, asked: Asked, { api, members }: AnswerContext): Promise<Answer> {
+  const { nodes = members, measures = ['cpu', 'memory', 'disk', 'temperature'], range } = asked;
+  const { sinceMs } = inputOf(asked, (first.times.at(-1) ?? range.from) + first.stepMs);
+  const load = async (node: string): Promise<History | undefined> => {
+    try {
+      return node === first.name ? first : await api.call('metrics.history', { node, sinceMs });
+    } catch (error) {
+      if (isFault(error)) return undefined;
+      throw error;
+    }
+  };
+  const histories = await Promise.all(nodes.map(load));
+  const metrics = METRIC_NAMES.filter((metric) => measures.includes(metric === 'network_out' ? 'network_in' : metric));
+  const summaries = metrics.map((metric) => {
+    const { title } = METRICS[metric];
+    const known = histories.flatMap((history) => {
+      const samples = (history?.series[metric] ?? []).flatMap((value, index) => {
+        const at = history?.times[index] ?? 0;
+        return value !== null && isWithin(at, range) ? [{ value, at }] : [];
+      });
+      const peak = samples.toSorted((a, b) => b.value - a.value)[0];
+      const values = samples.map(({ value }) => value);
+      return history === undefined || peak === undefined ? [] : [{ node: history.name, peak, values }];
+    });
+    const rows = known
+      .toSorted((a, b) => b.peak.value - a.peak.value)
+      .map(({ node, peak, values }) => ({
+        node,
+        metric: title,
+        lowest: formatValue(metric, Math.min(...values)),
+        average: formatValue(metric, values.reduce((sum, value) => sum + value, 0) / values.length),
+        peak: formatValue(metric, peak.value),
+        'peak at': momentWords(peak.at),
+      }));
+    const [top] = rows;
+    const missing = nodes.filter((node) => !known.some((one) => one.node === node));
+    const clauses = [
+      ...(top === undefined ? [] : [`peaked at ${top.peak} on ${top.node} (${top['peak at']}; average ${top.average}, lowest ${top.lowest})`]),
+      ...(missing.length === 0 ? [] : [`is unknown for ${listOf(missing)}`]),
+    ];
+    return { text: `${title} ${range.text} ${clauses.join(', and ')}.`, rows };
+  });
+  const isPartial = histories.some((history) => history?.gaps.some(({ from, to }) => from < (range.to ?? Infinity) && (to ?? Infinity) > range.from));
+  const notes = [...(isPartial ? ['Part of that time has no samples.'] : []), ...(sinceMs >= 30 * DAY ? ['Only 30 days are kept.'] : [])];
+  return { text: [...summaries.map(({ text }) => text), ...notes].join(' '), rows: summaries.flatMap(({ rows }) => rows) };
+}
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'metrics',
+  frames: [
+    frame({
       method: 'metrics.history',
-      phrases: ['metrics (of|for|on) {node}', 'metrics (of|for|on) {node} (for|over|in) [last] {since}'],
-      slots: { node: 'node', since: 'duration' },
-      input: ({ node, since = HOUR }) => ({ node, sinceMs: since }),
-      answer: ({ name, series }) => {
-        const rows = METRIC_NAMES.filter((metric) => metric in series).map((metric) => {
-          const known = series[metric]?.filter((value) => value !== null) ?? [];
-          return { metric: METRICS[metric].title, last: formatValue(metric, known.at(-1)), peak: formatValue(metric, Math.max(...known)) };
-        });
-        const peaks = rows
-          .filter(({ metric }) => metric === METRICS.cpu.title || metric === METRICS.memory.title)
-          .map(({ metric, peak }) => `${metric} peaked at ${peak}`);
-        return { text: rows.length === 0 ? `There are no metrics of ${name}.` : `On ${name}: ${peaks.join(', ')}.`, rows };
+      commands: ['metrics'],
+      examples: [
+        '{measures} [of {nodes}] {range}',
+        'how (hot|busy|full) (did [the] {nodes} get|was [the] {nodes}) {range}',
+        'what was the {measures} (of|on) [the] {nodes} {range}',
+      ],
+      also: ALSO,
+      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: { type: 'range', isRequired: true } },
+      input: inputOf,
+      answer: answerOf,
+    }),
+    frame({
+      method: 'metrics.history',
+      commands: ['metrics'],
+      examples: ['[{measures}] metrics [of {nodes}] {range}', '[show] [the] {measures} history (of|for) [the] {nodes}'],
+      nouns: [HISTORY],
+      also: ALSO,
+      slots: { nodes: { type: 'nodes' }, measures, range: { type: 'range', fallback: 'in the last hour' } },
+      input: inputOf,
+      answer: answerOf,
+    }),
+    frame({
+      method: 'metrics.cost',
+      commands: ['top'],
+      examples: ['[show] [the] agent overhead'],
+      nouns: ['agent, robonet', 'overhead, cost, footprint, use, using, usage'],
+      also: 'itself, cpu, memory, ram, resource, own',
+      input: () => ({}),
+      answer: ({ nodes }) => {
+        const rows = nodes.map(({ name, cost }) => ({
+          node: name,
+          memory: cost === null ? 'unknown' : formatBytes(cost.memoryBytes),
+          cpu: cost === null ? 'unknown' : formatValue('cpu', cost.cpuPercent),
+        }));
+        return {
+          text: `The agent uses ${listOf(
+            rows.map(({ node, memory, cpu }) => `${memory} and ${cpu} CPU on ${node}`),
+            4,
+          )}.`,
+          rows,
+        };
       },
     }),
   ],

@@ -10,6 +10,7 @@ export const secrets: Feature = {
   exports: ['envelope.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   // A node masks its secrets from the start, not from their first use.

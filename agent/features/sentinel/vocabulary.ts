@@ -1,26 +1,64 @@
 /** Sentences about Sentinel. */
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+const node = { type: 'node', isRequired: true } as const;
+const SUSPICION =
+  'sentinel, quarantine, suspicious, suspiciously, misbehave, behave, behaviour, behavior, compromised, hacked, intruder, intrusion, attack, isolated, flagged, restricted, throttled by sentinel, threat, rogue, blocked';
+const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer`;
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'sentinel',
+  frames: [
+    frame({
       method: 'sentinel.status',
-      phrases: ['sentinel status', '(who is|which nodes are) (quarantined|in quarantine)'],
+      commands: ['sentinel status'],
+      examples: ['sentinel status', '(who is|is anything|is anyone|which nodes are|are any nodes) (quarantined|in quarantine|misbehaving)'],
+      nouns: [SUSPICION],
+      also: `${ALSO}, enforcing, observing`,
       input: () => ({}),
-      answer: ({ peers }) => {
+      answer: ({ peers, mode }) => {
         const unusual = peers.filter(({ stage }) => stage !== 'normal');
         return {
-          text: unusual.length === 0 ? 'All peers behave normally.' : `${unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}.`,
+          text: `${unusual.length === 0 ? 'All peers behave normally' : unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}. Sentinel's mode is ${mode}.`,
           rows: unusual.map(({ name, stage, next }) => ({ node: name, stage, next })),
         };
       },
     }),
-    intent({
+    frame({
+      method: 'sentinel.explain',
+      commands: ['sentinel explain'],
+      examples: ['why is {node} quarantined', 'is [the] {node} (quarantined|in quarantine)'],
+      nouns: [SUSPICION],
+      also: `${ALSO}, why, explain, evidence, reason, against`,
+      slots: { node },
+      input: ({ node }) => ({ node }),
+      answer: ({ name, stage, finding, next }) => ({
+        text:
+          stage === 'normal'
+            ? `${name} behaves normally, and is not quarantined.`
+            : `${name}: ${stage}${finding === null ? '' : `, for ${finding.measure} (${String(finding.seen)}; usually at most ${String(finding.usualMax)})`}. ${next}`,
+      }),
+    }),
+    frame({
       method: 'sentinel.release',
-      phrases: ['release {node} from quarantine'],
-      slots: { node: 'node' },
-      input: ({ node = '' }) => ({ node }),
-      answer: (_, { node = '' }) => ({ text: `The release of ${node} is requested.` }),
+      commands: ['sentinel release'],
+      examples: ['release {node} from quarantine'],
+      verbs: 'release, unquarantine, un-quarantine',
+      also: 'from quarantine, node',
+      slots: { node },
+      input: ({ node }) => ({ node }),
+      answer: (_, { node }) => ({ text: `The release of ${node} is requested.` }),
+    }),
+    frame({
+      method: 'sentinel.release',
+      commands: ['sentinel release'],
+      examples: ['let {node} out of quarantine'],
+      verbs: 'let, take, get, lift, end, remove, clear, free',
+      nouns: ['out of quarantine, from quarantine, quarantine on, quarantine of, quarantine for, quarantine from'],
+      also: 'node, back',
+      slots: { node },
+      input: ({ node }) => ({ node }),
+      answer: (_, { node }) => ({ text: `The release of ${node} is requested.` }),
     }),
   ],
 };

@@ -1,20 +1,74 @@
-/** Sentences about the mesh's roles. */
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
+/** Sentences about the mesh's roles and its diagnosis. */
+import { counted, listing, listOf, momentWords } from '#agent/platform/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+function doctorAnswer({ findings }: OutputOf<Api['doctor']>): Answer {
+  const rows = findings.filter(({ next }) => next !== null).map(({ subject, text, next }) => ({ subject, finding: text, next }));
+  return {
+    text:
+      rows.length === 0
+        ? `None of ${counted(findings.length, 'check')} suggests a next step.`
+        : listing(
+            'finding',
+            rows.map(({ finding }) => finding),
+          ),
+    rows,
+  };
+}
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'the mesh',
+  frames: [
+    frame({
       method: 'status',
-      phrases: ['who is leader', '[node is] leader', '[who are|nodes are] voters'],
+      commands: ['voters'],
+      examples: ['who is the leader', 'which (node|one|machine) is the leader', '(who|which nodes) are the voters', 'do we have [a] quorum'],
+      nouns: ['leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting'],
+      also: 'raft, elected, member, ok, healthy, enough, pi, box',
+      slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: ({ nodes }) => {
         const voters = nodes.filter(({ voter }) => voter);
         const leader = voters.find((node) => node.leader)?.name;
+        const online = voters.filter(({ self, liveness }) => self || liveness === 'up').length;
         return {
-          text: `${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${String(voters.length)} voter${voters.length === 1 ? '' : 's'}.`,
+          text: `${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${counted(voters.length, 'voter')}: ${listOf(voters.map(({ name }) => name))}; ${String(online)} online.`,
           rows: voters.map(({ name, self, liveness }) => ({ voter: name, state: self ? 'up' : liveness })),
         };
       },
+    }),
+    frame({
+      method: 'doctor',
+      commands: ['doctor'],
+      examples: ['run the doctor', 'diagnose the network'],
+      nouns: ['doctor, run doctor, diagnose, diagnostics, run diagnostics, diagnosis, troubleshoot'],
+      also: 'network, problem, say',
+      input: () => ({ peers: [] }),
+      answer: doctorAnswer,
+    }),
+    frame({
+      method: 'doctor',
+      commands: ['doctor'],
+      examples: ['why is the network unstable'],
+      nouns: ['network, connection, wifi, link', 'flaky, unstable, unreliable, flapping, keep dropping, acting up'],
+      also: 'why',
+      input: () => ({ peers: [] }),
+      answer: doctorAnswer,
+    }),
+    frame({
+      method: 'heal-report',
+      commands: ['heal-report'],
+      examples: ['show the last network split'],
+      nouns: ['network split, network partition, split brain, split-brain, heal report'],
+      also: 'last, latest, when, happened, during',
+      input: () => ({}),
+      answer: ({ report }) => ({
+        text:
+          report === null
+            ? 'This node has recorded no network partition.'
+            : `The last partition lasted from ${momentWords(report.from)} to ${momentWords(report.until)}; \`robonet heal-report\` has the details.`,
+      }),
     }),
   ],
 };

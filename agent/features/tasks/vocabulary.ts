@@ -1,16 +1,76 @@
-/** Sentences about tasks. */
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
+/** Sentences about tasks and draining. */
+import { isWithin } from '#agent/platform/answers.ts';
+import { type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+const node = { type: 'node', isRequired: true } as const;
+
+const drain = (isOver: boolean, words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string }): AnyFrame =>
+  frame({
+    method: 'drain',
+    commands: ['node drain'],
+    ...words,
+    slots: { node },
+    input: ({ node }) => ({ node, isOver }),
+    answer: (_, { node }) => ({
+      text: isOver ? `The return of ${node} to service is requested.` : `The drain of ${node} is requested. Ask "is ${node} drained?" before you unplug it.`,
+    }),
+  });
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'tasks',
+  frames: [
+    frame({
       method: 'tasks',
-      phrases: ['[running|recent] tasks', 'tasks [are] running'],
+      commands: ['tasks'],
+      examples: ['(list|show [me]) [the] [running] tasks [on {node}] [{range}]', '(what|which) tasks are running'],
+      nouns: ['task'],
+      also: `${STATE_WORDS}, recent, last, latest, ran, finished, queued`,
+      slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: () => ({}),
-      answer: (tasks) => ({
-        text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running.`,
-        rows: tasks.map(({ id, command, node, state }) => ({ task: id, command: command.join(' '), node: node.name, state })),
+      answer: (all, { node, range }) => {
+        const tasks = all.filter((task) => (node ?? task.node.name) === task.node.name && isWithin(task.startedAt, range));
+        const failed = tasks.filter(({ exitCode }) => exitCode !== null && exitCode !== 0).length;
+        return {
+          text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running, and ${String(failed)} exited with an error.`,
+          rows: tasks.map(({ id, command, node, state }) => ({ task: id, command: command.join(' '), node: node.name, state })),
+        };
+      },
+    }),
+    frame({
+      method: 'task-cancel',
+      commands: ['task cancel'],
+      examples: ['cancel the task {task}'],
+      verbs: 'cancel, stop, kill, abort',
+      nouns: ['task'],
+      slots: { task: { type: 'word', isRequired: true, after: 'task' } },
+      input: ({ task }) => ({ task }),
+      answer: (_, { task }) => ({ text: `Task ${task} is told to stop.` }),
+    }),
+    frame({
+      method: 'drain-view',
+      commands: ['node drain'],
+      examples: ['is {node} drained', 'is it safe to unplug [the] {node}'],
+      nouns: ['drained, safe to unplug'],
+      also: 'status, done, finished, fully, progress',
+      slots: { node },
+      input: ({ node }) => ({ node }),
+      answer: ({ name, stage }) => ({
+        text: stage === 'in-service' ? `${name} is in service. Drain it before you unplug it.` : `The drain of ${name} is at the stage "${stage}".`,
       }),
+    }),
+    drain(false, { examples: ['drain {node}'], verbs: 'drain, evacuate', also: 'node, maintenance' }),
+    drain(false, {
+      examples: ['take {node} out of service'],
+      verbs: 'take, put, move',
+      nouns: ['out of service, out of rotation, maintenance, work off, everything off'],
+      also: 'node, into, mode, all',
+    }),
+    drain(true, { examples: ['undrain {node}'], verbs: 'undrain, uncordon, stop draining', also: 'node' }),
+    drain(true, {
+      examples: ['put {node} back in service'],
+      verbs: 'put, bring, return',
+      nouns: ['in service, into service, to service, into rotation, in rotation'],
+      also: 'node, back',
     }),
   ],
 };

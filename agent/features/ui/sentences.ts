@@ -7,8 +7,12 @@ import { errors } from './errors.ts';
 import type { Outcome, Plan } from './panels/protocol.ts';
 import type { Session } from './session.ts';
 
+/** Each page's last sentence, as it was typed and after a correction was applied. */
+const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
+
 export async function planSentence({ client }: Session, sentence: string): Promise<Plan> {
-  const plan = await client.call('language.plan', { sentence });
+  const plan = await client.call('language.plan', { sentence, previous: latest.get(client)?.meant });
+  latest.set(client, { typed: sentence, meant: (plan.kind === 'plan' ? plan.sentence : undefined) ?? sentence });
   if (plan.kind !== 'plan') return { kind: 'unclear', message: plan.message, choices: plan.kind === 'choices' ? plan.choices : [] };
   const steps = plan.steps.map((step, index) => {
     const [, label = step.kind, detail] = /^(\S+)\s*(.*)$/s.exec(stepWords(step)) ?? [];
@@ -17,7 +21,9 @@ export async function planSentence({ client }: Session, sentence: string): Promi
   return { kind: 'plan', id: plan.id, summary: plan.summary, changes: plan.needsConfirmation, graph: { kind: 'graph', title: 'Plan', steps } };
 }
 
-export async function runSentence({ client, context }: Session, sentence: string, confirm: string): Promise<Outcome> {
+export async function runSentence({ client, context }: Session, typed: string, confirm: string): Promise<Outcome> {
+  const last = latest.get(client);
+  const sentence = last?.typed === typed ? last.meant : typed;
   const plan = await client.call('language.plan', { sentence });
   if (plan.kind !== 'plan' || plan.id !== confirm) throw new Fault(errors['RN-UI-002'], 'the plan has changed', { next: 'Plan the sentence again.' });
   if (plan.needsConfirmation) context.output.note(printable(`From the page: ${plan.summary}`));

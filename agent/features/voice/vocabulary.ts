@@ -1,12 +1,16 @@
-import { intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
+/** Sentences about voice control. */
+import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { VOICE_LIMITS } from './common/limits.ts';
 import { MESSAGES } from './dialogue/messages.ts';
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'voice',
+  frames: [
+    frame({
       method: 'voice.audit',
-      phrases: ['voice audit', 'what has mesh heard'],
+      commands: ['voice audit'],
+      examples: ['voice audit', 'what has the mesh heard'],
+      nouns: ['voice audit, voice log, voice history, heard'],
       input: () => ({}),
       answer: ({ recognizers, server, records }) => ({
         text: MESSAGES.en.privacy(recognizers, server, VOICE_LIMITS.auditRecordsMax),

@@ -1,69 +1,219 @@
-/** Sentences about workflows. */
-import type { ApiCaller } from '#agent/platform/contract.ts';
-import { type AnyIntent, intent, type Vocabulary } from '#agent/platform/vocabulary.ts';
+/** Sentences about workflows, schedules and what waits for approval. */
+import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { type AnyFrame, frame, LOG_WORDS, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { isScheduleName } from './schedule.ts';
 
-async function names(api: ApiCaller): Promise<readonly string[]> {
-  const { workflows, runs } = await api.call('workflows.list', {});
-  return [...new Set([...workflows.map(({ name }) => name), ...runs.map(({ workflow }) => workflow)])].filter((name) => !isScheduleName(name));
-}
+const WORKFLOW: NameType = {
+  nouns: 'workflow, job, pipeline, flow, automation',
+  list: async (api) => {
+    const { workflows, runs } = await api.call('workflows.list', {});
+    return [...new Set([...workflows.map(({ name }) => name), ...runs.map(({ workflow }) => workflow)])].filter((name) => !isScheduleName(name));
+  },
+  takesPrecedence: true,
+};
+const name = { type: WORKFLOW, isRequired: true } as const;
+const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled`;
 
-const slots = { name: names };
-
-const answer = (verb: string, approved: boolean): AnyIntent =>
-  intent({
+const decision = (verbs: string, approved: boolean): AnyFrame =>
+  frame({
     method: 'workflows.approve',
-    phrases: [`${verb} workflow {name}`, `${verb} {name} workflow`],
-    slots,
-    input: ({ name = '' }) => ({ run: name, approved }),
+    commands: [approved ? 'workflow approve' : 'workflow reject'],
+    examples: [`${approved ? 'approve' : 'reject'} the workflow {name}`],
+    verbs,
+    also: 'run, step, waiting, pending',
+    slots: { name },
+    input: ({ name }) => ({ run: name, approved }),
     answer: ({ workflow, step }) => ({ text: `Step ${step} of ${workflow} is ${approved ? 'approved' : 'rejected'}.` }),
   });
 
 export const vocabulary: Vocabulary = {
-  intents: [
-    intent({
+  topic: 'workflows',
+  frames: [
+    frame({
       method: 'workflows.list',
-      phrases: ['workflows', 'workflow runs'],
+      commands: ['workflow list', 'workflow'],
+      examples: [
+        '(list|show [me]) [the|all|my] workflows [{range}]',
+        '(what|which) workflows (are there|do i have|are running|failed)',
+        'did any workflows fail [{range}]',
+      ],
+      nouns: ['workflow, pipeline, automation'],
+      also: `${OUTCOME}, saved, defined, set up, configured, available, recent, last, latest, history, not, scheduled, next, when`,
+      slots: { range: { type: 'range' } },
       input: () => ({}),
-      answer: ({ workflows, runs }) => ({
-        text: `Saved workflows: ${String(workflows.length)}. Running now: ${String(runs.filter(({ state }) => state === 'running').length)}.`,
-        rows: runs.slice(0, 20).map(({ id, workflow, state }) => ({ run: id, workflow, state })),
-      }),
+      answer: ({ workflows, runs: all }, { range }) => {
+        const runs = all.filter(({ startedAt }) => isWithin(startedAt, range));
+        const failed = [...new Set(runs.filter(({ state }) => state === 'failed').map(({ workflow }) => workflow))];
+        const running = runs.filter(({ state }) => state === 'running').length;
+        const saved = workflows.length === 0 ? '' : ` (${listOf(workflows.map(({ name }) => name))})`;
+        return {
+          text: `Saved workflows: ${String(workflows.length)}${saved}. Running now: ${String(running)}. Failed${rangeWords(range) || ' recently'}: ${listOf(failed) || 'none'}.`,
+          rows: runs.slice(0, 20).map(({ id, workflow, state, startedAt }) => ({ run: id, workflow, state, started: momentWords(startedAt) })),
+        };
+      },
     }),
-    intent({
+    frame({
       method: 'workflows.approvals',
-      phrases: ['waiting workflows', 'workflow approvals'],
+      commands: ['workflow list'],
+      examples: ['[show] [the] waiting workflows'],
+      nouns: ['workflow', 'waiting, approval, approve, pending, paused'],
+      also: 'step, run',
       input: () => ({}),
       answer: (waiting) => ({
         text: waiting.map(({ workflow, message }) => `${workflow} asks: ${message}`).join(' ') || 'No workflow waits for approval.',
         rows: waiting,
       }),
     }),
-    intent({
+    frame({
+      method: 'status',
+      commands: ['requests'],
+      examples: [
+        '[show] [the] pending approvals',
+        '(is anything|what is) waiting for (approval|my approval|me)',
+        '(does anything need|what needs) [my] approval',
+        'are there any pending requests',
+      ],
+      nouns: ['approval, approve, request, waiting for me, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation'],
+      also: 'waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command',
+      input: () => ({}),
+      answer: async ({ approvals, requests }, _, { api }) => {
+        const rows = [
+          ...approvals.filter(({ phase }) => phase === 'open').map(({ id, what, by }) => ({ what: `${what}, asked by ${by.name}`, id })),
+          ...requests.map(({ name, fingerprint }) => ({ what: `${name} asks to join`, id: fingerprint })),
+          ...(await api.call('workflows.approvals', {})).map(({ run, workflow, message }) => ({ what: `${workflow} asks: ${message}`, id: run })),
+        ];
+        return {
+          text:
+            rows.length === 0
+              ? 'Nothing is waiting for approval.'
+              : listing(
+                  'waiting request',
+                  rows.map(({ what }) => what),
+                ),
+          rows,
+        };
+      },
+    }),
+    frame({
       method: 'workflows.show',
-      phrases: ['workflow {name}', 'status of workflow {name}'],
-      slots,
-      input: ({ name = '' }) => ({ run: name }),
-      answer: ({ workflow, state, steps }) => ({
-        text: `The latest run of ${workflow} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}.`,
-        rows: steps.map(({ name, state: stepState, note }) => ({ step: name, state: stepState, note })),
+      commands: ['workflow show'],
+      examples: [
+        'status of the workflow {name} [{range}]',
+        'did the {name} [workflow] (run|work|fail|finish|succeed) [{range}]',
+        'how did the [last] {name} [workflow] go',
+        'why did the {name} [workflow] fail',
+        'is the {name} [workflow] [still] running',
+      ],
+      nouns: [`${OUTCOME}, workflow, when, how, step, last, latest`],
+      also: 'why, not, time, recent, most recent, through, properly, far, along, nightly, started, error',
+      slots: { name, range: { type: 'range' } },
+      input: ({ name }) => ({ run: name }),
+      answer: async (latest, { name, range }, { api }) => {
+        const id = isWithin(latest.startedAt, range)
+          ? latest.id
+          : (await api.call('workflows.list', { name })).runs.find((run) => isWithin(run.startedAt, range))?.id;
+        if (id === undefined) return { text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` };
+        const { state, steps, startedAt } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
+        const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
+        return {
+          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}.${failed[0] ?? ''}`,
+          rows: steps.map((step) => ({ step: step.name, state: step.state, note: step.note })),
+        };
+      },
+    }),
+    frame({
+      method: 'workflows.list',
+      commands: ['workflow list'],
+      examples: ['next run of the workflow {name}', 'when does the {name} [workflow] run next'],
+      nouns: ['next, due, schedule, scheduled, trigger, how often, history'],
+      also: 'when, will, run, time',
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: ({ workflows, runs }, { name }) => {
+        const nextAt = workflows.find((one) => one.name === name)?.nextAt ?? null;
+        return {
+          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}.`,
+          rows: runs.slice(0, 20).map(({ id, state, startedAt }) => ({ run: id, state, started: momentWords(startedAt) })),
+        };
+      },
+    }),
+    frame({
+      method: 'workflows.logs',
+      isStream: true,
+      commands: ['workflow logs'],
+      examples: ['logs of the workflow {name}'],
+      nouns: [LOG_WORDS],
+      also: 'last, latest, recent, run, failed, error',
+      slots: { name },
+      input: ({ name }) => ({ run: name }),
+      answer: (logs, { name }) => ({
+        text: `The latest run of ${name} ${logs.length === 0 ? 'printed nothing.' : `last printed: ${logs.at(-1)?.text.trim().split('\n').at(-1) ?? ''}`}`,
+        rows: logs
+          .flatMap(({ step, text }) =>
+            text
+              .trimEnd()
+              .split('\n')
+              .map((line) => ({ step, text: line })),
+          )
+          .slice(-100),
       }),
     }),
-    intent({
+    frame({
       method: 'workflows.run',
-      phrases: ['(run|start) workflow {name}', '(run|start) {name} workflow'],
-      slots,
-      input: ({ name = '' }) => ({ workflow: name }),
+      commands: ['workflow run'],
+      examples: ['run the workflow {name}', '(run|start) the {name} [workflow] [now]'],
+      verbs: 'run, start, launch, trigger, execute, kick off, fire off, begin',
+      also: 'again, manually, once, by hand, run',
+      slots: { name },
+      input: ({ name }) => ({ workflow: name }),
       answer: ({ workflow }) => ({ text: `${workflow} has started.` }),
     }),
-    intent({
+    frame({
+      method: 'workflows.retry',
+      commands: ['workflow retry'],
+      examples: ['retry the workflow {name}', 'retry the {name} [workflow]'],
+      verbs: 'retry, rerun, re-run, redo, resume',
+      also: 'failed, last, latest, run, step, again, that',
+      slots: { name },
+      input: ({ name }) => ({ run: name }),
+      answer: ({ workflow }) => ({ text: `${workflow} has started again, and reuses the results of its finished steps.` }),
+    }),
+    frame({
       method: 'workflows.cancel',
-      phrases: ['cancel workflow {name}', 'cancel {name} workflow'],
-      slots,
-      input: ({ name = '' }) => ({ run: name }),
+      commands: ['workflow cancel'],
+      examples: ['cancel the workflow {name}', 'cancel the {name} [workflow]'],
+      verbs: 'cancel, abort, stop, kill',
+      also: 'running, current, run, that is running',
+      slots: { name },
+      input: ({ name }) => ({ run: name }),
       answer: ({ workflow }) => ({ text: `${workflow} is being cancelled.` }),
     }),
-    answer('approve', true),
-    answer('reject', false),
+    decision('approve', true),
+    decision('reject, deny', false),
+    frame({
+      method: 'workflows.remove',
+      commands: ['workflow remove'],
+      examples: ['remove the workflow {name}'],
+      verbs: 'remove, delete',
+      nouns: ['workflow'],
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: ({ name }) => ({ text: `${name} is removed; \`robonet workflow restore ${name}\` brings it back.` }),
+    }),
+    frame({
+      method: 'schedules',
+      commands: ['schedule'],
+      examples: ['(list|show [me]) [the|my] schedules', 'what is scheduled'],
+      nouns: ['schedule, recurring, planned'],
+      also: 'job, task, check, thing, run, next, upcoming, set up, active, coming up',
+      input: () => ({}),
+      answer: (schedules) => ({
+        text: listing(
+          'schedule',
+          schedules.map(({ sentence }) => `"${sentence}"`),
+        ),
+        rows: schedules.map(({ id, sentence, nextAt }) => ({ schedule: id.slice(0, 8), sentence, next: momentWords(nextAt) })),
+      }),
+    }),
   ],
 };

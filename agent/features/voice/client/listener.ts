@@ -11,6 +11,8 @@ import { Speaker } from './speaker.ts';
 
 const TICK_MS = 100;
 const POLL_MS = 2_000;
+/** Listing the mesh's names asks every feature. */
+const REFRESH_MS = 6_000;
 /** Interruptions are single words, so they end after a short pause. */
 const INTERRUPTION_PAUSE_MS = 400;
 /** Utterances that may wait while one is handled. */
@@ -37,13 +39,16 @@ export class Listener {
   /** Time limits count from here. */
   #promptedAt = -Infinity;
   #polledAt = performance.now();
+  #refreshedAt = performance.now();
 
   constructor(invocation: Invocation, context: VerbContext, surroundings: Surroundings) {
     this.#invocation = invocation;
     this.#context = context;
     this.#speaker = new Speaker(invocation.text('speaker') ?? 'default', {
       onSpeech: (state) => {
-        if (state === 'speaking') this.#endpointer.finish();
+        // A late answer or an alert may begin while the user speaks.
+        const utterance = state === 'speaking' ? this.#endpointer.finish() : undefined;
+        if (utterance !== undefined && this.#isAwake && this.#session.state.pending === null) this.#onUtterance(utterance);
         this.#show(state);
       },
       onError: this.#ended.reject,
@@ -128,6 +133,7 @@ export class Listener {
       this.#isInterrupting = false;
       this.#enqueue(() => this.#onInterruption(utterance));
     } else if (utterance !== undefined && this.#backlog < BACKLOG_MAX) this.#onUtterance(utterance);
+    else if (utterance !== undefined && this.#isAwake) this.#session.announce({ kind: 'not-understood', parts: [this.#session.messages.busy] });
   }
 
   #onUtterance(utterance: Utterance): void {
@@ -185,8 +191,9 @@ export class Listener {
     if (this.#invocation.flag('pushToTalk') && this.#microphone !== undefined) this.#closeMicrophone();
     if (this.#isPolling || now - this.#polledAt < POLL_MS) return;
     this.#isPolling = true;
-    this.#session
-      .refresh()
+    const isStale = now - this.#refreshedAt >= REFRESH_MS;
+    if (isStale) this.#refreshedAt = now;
+    (isStale ? this.#session.refresh() : Promise.resolve())
       .then(() => this.#session.announceNews(() => this.#speaker.untilSilent()))
       .catch(this.#ended.reject)
       .finally(() => {

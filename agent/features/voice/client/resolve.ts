@@ -14,7 +14,11 @@ import type { Action } from './actions.ts';
 export type Resolution = (Exclude<Outcome<Action>, { type: 'change' }> | { readonly type: 'change'; readonly change: Change<Action> }) & {
   /** The id that `robonet do` gives the same request. */
   readonly plan?: string;
+  /** What the next request may correct. */
+  readonly sentence?: string;
 };
+
+const ALL_EXPLICITLY = /\b(all (of )?(the |my )?(nodes|machines)|every (node|machine))\b/i;
 
 interface Item {
   readonly id: string;
@@ -28,10 +32,10 @@ export function sentenceOf(request: Request): string | undefined {
   return sentence === undefined ? undefined : `${sentence} ${(request.node ?? ALL_NODES) === ALL_NODES ? 'all nodes' : request.node}`;
 }
 
-export async function resolve(request: Request, client: AgentClient, language: Language, signal: AbortSignal): Promise<Resolution> {
+export async function resolve(request: Request, client: AgentClient, language: Language, signal: AbortSignal, previous?: string): Promise<Resolution> {
   const messages = MESSAGES[language];
   const sentence = sentenceOf(request);
-  if (sentence !== undefined || request.command === 'sentence') return resolveSentence(sentence ?? '', request, client, language, signal);
+  if (sentence !== undefined || request.command === 'sentence') return resolveSentence(sentence ?? '', request, client, language, signal, previous);
   const { command, item } = request;
   switch (command) {
     case 'alerts': {
@@ -65,21 +69,34 @@ export async function resolve(request: Request, client: AgentClient, language: L
   }
 }
 
-async function resolveSentence(sentence: string, request: Request, client: AgentClient, language: Language, signal: AbortSignal): Promise<Resolution> {
-  const plan = await client.call('language.plan', { sentence }, { signal });
+async function resolveSentence(
+  said: string,
+  request: Request,
+  client: AgentClient,
+  language: Language,
+  signal: AbortSignal,
+  previous?: string,
+): Promise<Resolution> {
+  const plan = await client.call('language.plan', { sentence: said, previous: request.command === 'sentence' ? previous : undefined }, { signal });
   if (plan.kind === 'refusal') return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(plan.message)] } };
   if (plan.kind === 'choices') return { type: 'choices', choices: plan.choices.map((text) => ({ command: 'sentence', text })) };
+  const sentence = plan.sentence ?? said;
   if (!plan.needsConfirmation) {
     const result = await client.call('language.run', { sentence }, { signal, timeoutMs: 0 });
-    return { ...answer({ parts: [inEnglish(result.answer)], pages: paginate(result.rows.map((row) => inEnglish(rowText(row)))) }), plan: plan.id };
+    return { ...answer({ parts: [inEnglish(result.answer)], pages: paginate(result.rows.map((row) => inEnglish(rowText(row)))) }), plan: plan.id, sentence };
   }
+  const isOfAll =
+    plan.steps.some((step) => step.kind === 'query' && step.on.length + step.needs.length === 0) &&
+    plan.steps.every(({ kind }) => kind !== 'filter' && kind !== 'rank');
+  if (isOfAll && plan.steps.some(({ kind }) => kind === 'act') && !ALL_EXPLICITLY.test(sentence))
+    return { type: 'reply', reply: { kind: 'refusal', parts: [MESSAGES[language].notAllNodes] } };
   const { nodes, self } = await client.call('status', {}, { signal });
   const targets = [self, ...nodes].filter(({ name }) => plan.targets.includes(name)).map(({ aid }) => aid);
   const verbs = plan.steps.flatMap((step) => (step.kind === 'act' ? step.action : []));
   const readBack: Part =
     request.command === 'sentence' ? inEnglish(plan.summary) : MESSAGES[language].readBack(capitalized(labelOf(request.command, language)), plan.targets);
   const action = { kind: 'sentence', sentence, plan: plan.id, verbs, targets } as const;
-  return { type: 'change', change: { readBack: [readBack], description: plan.summary, action }, plan: plan.id };
+  return { type: 'change', change: { readBack: [readBack], description: plan.summary, action }, plan: plan.id, sentence };
 }
 
 async function firingAlerts(client: AgentClient, signal: AbortSignal): Promise<AlertView[]> {

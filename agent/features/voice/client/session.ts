@@ -52,7 +52,8 @@ export async function loadSurroundings(client: AgentClient, user: string, signal
     client.call('language.grammar', {}, { signal }),
   ]);
   const settings = { ...saved, ...unsaved };
-  const nodes = [...new Set([status.self, ...status.nodes].map(({ name }) => name))];
+  const members = [...status.nodes, status.self].toSorted((a, b) => (a.joinedAt ?? Number.MAX_VALUE) - (b.joinedAt ?? Number.MAX_VALUE));
+  const nodes = [...new Set(members.map(({ name }) => name))];
   return { settings, nodes, phrasebook: new Phrasebook(settings, nodes, sentences) };
 }
 
@@ -191,10 +192,15 @@ export class Session {
         return this.#adjust(effect.command);
       case 'resolve': {
         const timer = setTimeout(() => this.#frontEnd.working?.(), WORKING_AFTER_MS);
-        const { plan, ...outcome } = await resolve(effect.request, this.#client, this.surroundings.settings.language, signal).finally(() =>
-          clearTimeout(timer),
-        );
+        const { plan, sentence, ...outcome } = await resolve(
+          effect.request,
+          this.#client,
+          this.surroundings.settings.language,
+          signal,
+          this.state.lastSentence,
+        ).finally(() => clearTimeout(timer));
         this.#plan = plan;
+        this.state = { ...this.state, lastSentence: sentence };
         return this.dispatch(outcome.type === 'change' ? { ...outcome, challenge: this.#newChallenge() } : outcome);
       }
       case 'apply': {

@@ -45,6 +45,15 @@ export function toJsgf({ templates, lists, prefix, unprefixed = [] }: Grammar): 
   return ['#JSGF V1.0;', 'grammar voice;', `public <top> = ${top};`, ...rules, ''].join('\n');
 }
 
+/** Whether the text is a whole sentence of the templates. */
+export function accepts({ templates, lists }: Grammar, text: string): boolean {
+  const matches = (sequence: Sequence, rest: string): boolean =>
+    expand(sequence).some(([first, ...others]) =>
+      typeof first === 'string' ? rest.startsWith(`${first} `) && matches(others, rest.slice(first.length + 1)) : rest === '',
+    );
+  return templates.some((template) => matches(parse(template, lists), `${text} `));
+}
+
 /** What may follow `chosen` in the templates. A list entry counts as one word, and '' is the end of a sentence. */
 export function nextWords({ templates, lists }: Grammar, chosen: readonly string[]): string[] {
   let rests = templates.flatMap((template) => expand(parse(template, lists)));

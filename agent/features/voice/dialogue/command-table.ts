@@ -102,6 +102,8 @@ interface Words {
   readonly articles: readonly string[];
   readonly prepositions: readonly string[];
   readonly all: readonly string[];
+  /** The only ways to order a change of all nodes. */
+  readonly allExplicitly: readonly string[];
   readonly yes: readonly string[];
   readonly no: readonly string[];
   readonly numbers: readonly string[];
@@ -117,6 +119,7 @@ export const WORDS: Readonly<Record<Language, Words>> = {
     articles: ['the'],
     prepositions: ['of', 'on'],
     all: ['all nodes', 'every node', 'everything', 'all'],
+    allExplicitly: ['all nodes', 'every node'],
     yes: ['yes', 'yeah'],
     no: ['no'],
     numbers: ['one', 'two', 'three'],
@@ -129,6 +132,7 @@ export const WORDS: Readonly<Record<Language, Words>> = {
     articles: ['el', 'la'],
     prepositions: ['de', 'en'],
     all: ['todos los nodos', 'todos'],
+    allExplicitly: ['todos los nodos'],
     yes: ['si'],
     no: ['no'],
     numbers: ['uno', 'dos', 'tres'],

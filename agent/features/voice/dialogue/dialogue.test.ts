@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { grammar, nextWords } from '../common/grammar.ts';
+import { accepts, grammar, nextWords } from '../common/grammar.ts';
 import { DEFAULT_SETTINGS } from '../common/settings.ts';
 import { COMMAND_NAMES, COMMANDS, phrasesOf, WORDS } from './command-table.ts';
-import { INITIAL_STATE, step } from './machine.ts';
+import { CONFIDENCE_LIMITS, INITIAL_STATE, step } from './machine.ts';
 import { menuFor } from './menu.ts';
 import { MESSAGES } from './messages.ts';
 import { Phrasebook } from './phrasebook.ts';
@@ -39,6 +39,9 @@ describe('transcripts', () => {
   test.each([
     ['attic temperature', [{ command: 'temperature', node: 'pi-attic' }]],
     ['Um, show me the, the disk space of Pi-Kitchen, please.', [{ command: 'disk', node: 'pi-kitchen' }]],
+    ['Is the attic pie hot?', [{ command: 'sentence', text: 'Is the attic pi hot?' }]],
+    ['Reboot the Naz.', [{ command: 'reboot', node: 'nas' }]],
+    ['shut the door', []],
     ['nas', [{ command: 'health', node: 'nas' }]],
     ['reboot all nodes', [{ command: 'reboot', node: '*' }]],
     ['rack 7 reboot', [{ command: 'reboot', node: 'rack07' }]],
@@ -83,14 +86,34 @@ describe('a change', () => {
   test.each([
     ['no', 'cancelled'],
     ['yes', 'challenge-failed'],
-    ['oscar tango', 'challenge-failed'],
-    ['tango oscar zulu', 'challenge-failed'],
+    ['zulu hotel', 'challenge-failed'],
     ['', 'challenge-failed'],
-    [heard('tango oscar', 0.5), 'challenge-failed'],
     [{ type: 'timeout' }, 'timed-out'],
   ])('is cancelled by %j', (event, outcome) => {
     expect(run([change, event, 'tango oscar']).done.filter(({ type }) => type !== 'resolve')).toEqual([audit(outcome)]);
   });
+
+  test.each(['oscar tango', 'tango oscar zulu', 'tan tango oscar', heard('tango oscar', 0.5)])('is asked for again after %j, but only twice', (stammer) => {
+    expect(run([change, stammer])).toMatchObject({ done: [], said: [expect.any(String), 'I heard only a part of that. To confirm, say: tango oscar.'] });
+    expect(run([change, stammer, 'tango oscar']).done[0]).toEqual(audit('confirmed'));
+    expect(run([change, stammer, stammer, stammer]).done).toEqual([audit('challenge-failed')]);
+  });
+
+  test.each(['lenient', 'normal', 'strict'])('needs more confidence than a question, and is not offered below it: %s', (strictness) => {
+    const { doubtful, order } = CONFIDENCE_LIMITS[strictness];
+    expect(order).toBeGreaterThan(doubtful);
+    for (const text of ['reboot nas', 'shut down', 'approve', 'restart nginx', 'restart nginx on attic'])
+      expect(run([heard(text, order - 0.01)], contextOf({ strictness })), text).toMatchObject({ done: [], said: [MESSAGES.en.notUnderstood] });
+    expect(run([heard('memory nas', doubtful)], contextOf({ strictness })).done).toHaveLength(1);
+  });
+
+  test.each([['everything power off'], ['shut down all'], ['reboot', 'everything'], ['turn off the light']])(
+    'of all nodes is not inferred from %j',
+    (...texts) => {
+      expect(run(texts).done.filter(({ request }) => request.command !== 'sentence')).toEqual([]);
+      expect(accepts(contextOf().phrasebook.directGrammar(), 'everything power off')).toBe(false);
+    },
+  );
 
   test('is refused to a guest', () => {
     expect(run([change], contextOf({}, { isGuest: true }))).toMatchObject({ done: [audit('guest-refused')], state: { pending: null } });
@@ -167,6 +190,14 @@ describe('the switch menu', () => {
     for (const name of COMMAND_NAMES.filter((each) => COMMANDS[each].sentence !== undefined))
       expect(requests.filter(({ command }) => command === name)).toHaveLength(NODES.length + 1);
     expect(events.map(({ text }) => text)).toEqual(expect.arrayContaining(['bedtime', 'restart nginx', 'restart home assistant on pi attic']));
+  });
+
+  test('keeps its positions when there is more to hear, a phrase is added or a node joins', () => {
+    const labels = (items) => items.map(({ label }) => label);
+    const plain = labels(menuFor(INITIAL_STATE, contextOf(), NODES));
+    const later = menuFor({ ...INITIAL_STATE, pages: [['x']] }, contextOf({ phrases: [{ phrase: 'bedtime', meaning: 'status' }] }), [...NODES, 'aardvark']);
+    expect(labels(later).slice(0, plain.length)).toEqual(plain);
+    expect(labels(later[plain.indexOf('change nodes')].open()[0].open()).slice(0, NODES.length)).toEqual(NODES);
   });
 
   test('offers each challenge word among others, after cancel', () => {

@@ -7,14 +7,16 @@ import { CHOICES_MAX } from './node-names.ts';
 import { cleaned, type Phrasebook } from './phrasebook.ts';
 import type { Part, Reply, ReplyKind } from './reply.ts';
 
-/** Confidence below `unclear` is rejected, and below `doubtful` it leads to a question. The wake phrase must reach `wake`. */
-export const CONFIDENCE_LIMITS: Readonly<Record<UserSettings['strictness'], Readonly<Record<'unclear' | 'doubtful' | 'wake', number>>>> = {
-  lenient: { unclear: 0.25, doubtful: 0.45, wake: 0.5 },
-  normal: { unclear: 0.4, doubtful: 0.52, wake: 0.56 },
-  strict: { unclear: 0.55, doubtful: 0.7, wake: 0.7 },
+/** Confidence below `unclear` is rejected, and below `doubtful` it leads to a question. An order below `order` is rejected, not asked about. The wake phrase must reach `wake`. */
+export const CONFIDENCE_LIMITS: Readonly<Record<UserSettings['strictness'], Readonly<Record<'unclear' | 'doubtful' | 'order' | 'wake', number>>>> = {
+  lenient: { unclear: 0.25, doubtful: 0.45, order: 0.6, wake: 0.5 },
+  normal: { unclear: 0.4, doubtful: 0.52, order: 0.62, wake: 0.56 },
+  strict: { unclear: 0.55, doubtful: 0.7, order: 0.75, wake: 0.7 },
 };
 /** Commands that take effect without a read-back need this much more. */
 const IMMEDIATE_MARGIN = 0.1;
+/** How often a stammered confirmation is asked for again. */
+const RETRIES_MAX = 2;
 
 export interface Change<Action> {
   readonly readBack: readonly Part[];
@@ -27,7 +29,7 @@ export type Pending<Action> =
   | { readonly kind: 'choice'; readonly choices: readonly Request[] }
   | { readonly kind: 'node'; readonly command: CommandName }
   /** `words` are those still to be heard. */
-  | { readonly kind: 'challenge'; readonly change: Change<Action>; readonly words: readonly string[] };
+  | { readonly kind: 'challenge'; readonly change: Change<Action>; readonly words: readonly string[]; readonly retries?: number };
 
 export interface State<Action> {
   readonly pending: Pending<Action> | null;
@@ -36,6 +38,8 @@ export interface State<Action> {
   readonly pages: readonly (readonly Part[])[];
   /** The next challenge shares no word with this one. */
   readonly lastChallenge: readonly string[];
+  /** The sentence that a correction applies to. */
+  readonly lastSentence?: string | undefined;
 }
 
 export const INITIAL_STATE: State<never> = { pending: null, last: null, pages: [], lastChallenge: [] };
@@ -108,7 +112,7 @@ export function requestLabel(request: Request, language: Language): string {
 function hear<Action>(state: State<Action>, { text, confidence }: { text: string; confidence: number }, context: Context): Step<Action> {
   const { pending } = state;
   const { phrasebook, settings } = context;
-  const { unclear, doubtful } = CONFIDENCE_LIMITS[settings.strictness];
+  const { unclear, doubtful, order } = CONFIDENCE_LIMITS[settings.strictness];
   // An open question stays open, and stays what "repeat" says.
   const notUnderstood: Step<Action> = { state, effects: [{ type: 'say', reply: { kind: 'not-understood', parts: [messagesOf(context).notUnderstood] } }] };
   if (confidence < unclear) return notUnderstood;
@@ -122,7 +126,7 @@ function hear<Action>(state: State<Action>, { text, confidence }: { text: string
   const nodes = pending?.kind === 'node' ? phrasebook.nodesIn(text).map((node) => ({ command: pending.command, node })) : [];
   const requests: readonly Request[] = nodes.length > 0 ? nodes : phrasebook.requestsIn(text);
   const [request] = requests;
-  if (request === undefined) return notUnderstood;
+  if (request === undefined || (confidence < order && phrasebook.isOrder(request))) return notUnderstood;
   const { command } = request;
   const isImmediate = command === 'slower' || command === 'faster' || command === 'mute';
   const needsConsent = !isImmediate && command !== 'sentence' && COMMANDS[command].adjust !== undefined;
@@ -145,7 +149,14 @@ function checkChallenge<Action>(
   if (confidence >= doubtful && request?.command === 'repeat') return perform(state, request, context);
   if (confidence >= doubtful + IMMEDIATE_MARGIN && request?.command === 'slower') return perform(state, request, context);
   const said = cleaned(text).split(' ');
-  if (confidence < doubtful || said.some((word, index) => word !== words[index])) return abandon(state, 'challenge-failed', messages.challengeFailed);
+  if (confidence < doubtful || said.some((word, index) => word !== words[index])) {
+    // A recording of the previous challenge has none of these words, so it still cancels.
+    const isStammer = said.some((word) => word.length >= 2 && state.lastChallenge.some((expected) => expected.startsWith(word)));
+    const { retries = 0 } = pending;
+    if (!isStammer || retries >= RETRIES_MAX || context.usesSwitch) return abandon(state, 'challenge-failed', messages.challengeFailed);
+    const reply = { kind: 'question', parts: [messages.challengeAgain, messages.challenge(state.lastChallenge)] } as const;
+    return { state: { ...state, pending: { ...pending, words: state.lastChallenge, retries: retries + 1 } }, effects: [{ type: 'say', reply }] };
+  }
   // The words may come one at a time, with any pause up to the time limit.
   if (said.length < words.length) return { state: { ...state, pending: { ...pending, words: words.slice(said.length) } }, effects: [] };
   return {

@@ -1,5 +1,5 @@
 /** The menus of the one-switch interface, built from the same commands and sentences as the speech grammar. */
-import { nextWords } from '../common/grammar.ts';
+import { type Grammar, nextWords } from '../common/grammar.ts';
 import { ALL_NODES, COMMAND_NAMES, type CommandName, COMMANDS, type Group, labelOf, type Request, WORDS } from './command-table.ts';
 import { type Context, type Event, requestLabel, type State } from './machine.ts';
 import { MESSAGES } from './messages.ts';
@@ -10,6 +10,7 @@ const CHALLENGE_ITEMS = 4;
 
 export type MenuItem = { readonly label: string } & ({ readonly event: Event<never> } | { readonly open: () => readonly MenuItem[] });
 
+/** No item comes or goes with the dialogue or the mesh, and `nodes` are in the order of joining, so a learned number of steps stays right. */
 export function menuFor(state: State<unknown>, context: Context, nodes: readonly string[]): readonly MenuItem[] {
   const { settings, phrasebook } = context;
   const { language } = settings;
@@ -21,13 +22,25 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
     const label = labelOf(command, language);
     if (COMMANDS[command].sentence === undefined) return select(label, { command });
     const all = select(messages.allNodes, { command, node: ALL_NODES });
-    const each = nodes.toSorted().map((node) => select(node, { command, node }));
+    const each = nodes.map((node) => select(node, { command, node }));
     return submenu(label, () => (COMMANDS[command].group === 'query' ? [all, ...each] : [...each, all]));
   };
   const inGroup = (group: Group): MenuItem[] => COMMAND_NAMES.filter((name) => COMMANDS[name].group === group).map(itemOf);
-  const continuations = (chosen: readonly string[]): MenuItem[] =>
-    nextWords(phrasebook.sentences, chosen).map((word) =>
-      word === '' ? say(messages.finish, chosen.join(' ')) : submenu(word, () => continuations([...chosen, word])),
+  const continuations = (grammar: Grammar, chosen: readonly string[]): MenuItem[] =>
+    nextWords(grammar, chosen).map((word) =>
+      word === '' ? say(messages.finish, chosen.join(' ')) : submenu(word, () => continuations(grammar, [...chosen, word])),
+    );
+  /** Skips the words that leave no choice. Without names for a slot, the words before it get the mesh's answer. */
+  const operation = (label: string, template: string, chosen: readonly string[]): MenuItem => {
+    const next = nextWords({ templates: [template], lists: phrasebook.sentences.lists }, chosen);
+    const [only = ''] = next;
+    if (next.length > 1)
+      return submenu(label, () => next.map((word) => (word === '' ? say(messages.finish, chosen.join(' ')) : operation(word, template, [...chosen, word]))));
+    return only === '' ? say(label, chosen.join(' ') || label) : operation(label, template, [...chosen, only]);
+  };
+  const topics = (): MenuItem[] =>
+    [...Map.groupBy(phrasebook.menu, ({ topic }) => topic)].map(([topic, items]) =>
+      submenu(topic, () => items.map(({ label, template }) => operation(label, template, []))),
     );
   const cancel = select(messages.cancel, { command: 'stop' });
 
@@ -43,13 +56,14 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
   }
   const { phrases } = settings;
   return [
-    ...(state.pages.length > 0 ? [itemOf('more')] : []),
     ...inGroup('mesh'),
-    ...(phrases.length > 0 ? [submenu(messages.menu.phrases, () => phrases.map(({ phrase }) => say(phrase, phrase)))] : []),
+    itemOf('more'),
     ...(['query', 'change', 'approval'] as const).map((group) => submenu(messages.menu[group], () => inGroup(group))),
     itemOf('repeat'),
-    ...(phrasebook.sentences.templates.length > 0 ? [submenu(messages.menu.sentences, () => continuations([]))] : []),
+    ...(phrasebook.menu.length > 0 ? [submenu(messages.menu.features, topics)] : []),
+    ...(phrasebook.sentences.templates.length > 0 ? [submenu(messages.menu.sentences, () => continuations(phrasebook.sentences, []))] : []),
     submenu(messages.menu.setting, () => [...inGroup('setting'), itemOf('privacy'), itemOf('help')]),
+    ...(phrases.length > 0 ? [submenu(messages.menu.phrases, () => phrases.map(({ phrase }) => say(phrase, phrase)))] : []),
   ];
 }
 

@@ -24,6 +24,37 @@ export function spokenForms(names: readonly string[], reserved: ReadonlySet<stri
   return forms;
 }
 
+/** The same for most spellings of one sound: "pie" and "pi", "seller" and "cellar". The first vowel counts, so "shade" is not "shed". */
+function soundOf(word: string): string {
+  const spellings: readonly (readonly [RegExp, string])[] = [
+    [/ph/g, 'f'],
+    [/c(?=[eiy])|z/g, 's'],
+    [/ck|c(?!h)|q/g, 'k'],
+    [/tch/g, 'ch'],
+    [/igh|ie$|ye?$/g, 'i'],
+    [/(.)\1/g, '$1'],
+    [/(?<=[aeiou][^aeiou].*)[aeiou]+/g, 'a'],
+  ];
+  return spellings.reduce((sound, [pattern, replacement]) => sound.replaceAll(pattern, replacement), word);
+}
+
+/** Respells the words of free text that sound like one word of a name. `isKnown` words stay as they are. */
+export function withNamesBySound(text: string, nameWords: readonly string[], isKnown: (word: string) => boolean): string {
+  const bySound = Map.groupBy(new Set(nameWords), soundOf);
+  const respell = (said: string): string => {
+    const words = said.toLowerCase().split(' ');
+    const [word, ...others] = words.every((one) => isKnown(one) || nameWords.includes(one)) ? [] : (bySound.get(soundOf(words.join(''))) ?? []);
+    return word !== undefined && others.length === 0 ? word : said;
+  };
+  // A name may be heard as two words: "jelly fin".
+  const joined = text.split(' ').reduce<readonly string[]>((words, word) => {
+    const [, letters = '', end = ''] = /^([a-z]*)(.*)$/is.exec(word) ?? [];
+    const pair = `${words.at(-1) ?? ''} ${letters}`;
+    return /^[a-z]{2,} [a-z]{2,}$/i.test(pair) && respell(pair) !== pair ? [...words.slice(0, -1), respell(pair) + end] : [...words, word];
+  }, []);
+  return joined.join(' ').replaceAll(/(?<![\w'/.-])[a-z]{2,}(?![\w'/-]|\.\w)/gi, respell);
+}
+
 function soundAlike(a: string, b: string): boolean {
   const numbers = (form: string): string => (form.match(/\d+/g) ?? []).map((digits) => digits.replace(/^1([3-9])$/, '$10')).join();
   const letters = (form: string): string => form.replaceAll(/[\d ]/g, '');

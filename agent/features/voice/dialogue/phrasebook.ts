@@ -1,9 +1,10 @@
 /** What one user can say on one mesh: builds the recogniser's grammars, and turns a transcript into requests. */
 import type { SpeechGrammar } from '#agent/features/language/contract.ts';
-import { type Grammar, listsIn, plainWords } from '../common/grammar.ts';
+import { accepts, type Grammar, listsIn, nextWords, plainWords, wordsOf } from '../common/grammar.ts';
 import type { UserSettings } from '../common/settings.ts';
 import { ALL_NODES, COMMAND_NAMES, type CommandName, COMMANDS, type Group, phrasesOf, type Request, WORDS } from './command-table.ts';
-import { spokenForms } from './node-names.ts';
+import { DECOYS } from './decoys.ts';
+import { spokenForms, withNamesBySound } from './node-names.ts';
 
 export type Reaction = 'yes' | 'no' | 1 | 2 | 3;
 
@@ -16,6 +17,9 @@ export class Phrasebook {
   readonly #forms: ReadonlyMap<string, readonly string[]>;
   /** The sentences of `robonet do`, which are English. */
   readonly sentences: Grammar;
+  readonly menu: NonNullable<SpeechGrammar['menu']>;
+  /** The templates of `sentences` that change something. */
+  readonly #orders: readonly string[];
 
   constructor(settings: UserSettings, nodes: readonly string[], sentences: SpeechGrammar) {
     this.#settings = settings;
@@ -29,22 +33,34 @@ export class Phrasebook {
         .map(([name, phrases]) => [name, [...new Set(phrases.map(plainWords))].filter((phrase) => phrase !== '')] as const)
         .filter(([name, phrases]) => /^[a-z0-9]+$/.test(name) && phrases.length > 0),
     );
-    const templates = (settings.language === 'en' ? sentences.templates : []).map(({ template }) => template.replaceAll(/[^a-z0-9' ()[\]{}|]/g, ' '));
-    this.sentences = { templates: templates.filter((template) => listsIn(template).every((name) => name in lists)), lists };
+    const templates = (settings.language === 'en' ? sentences.templates : [])
+      .map(({ template, changes }) => ({ template: template.replaceAll(/[^a-z0-9' ()[\]{}|]/g, ' '), changes }))
+      .filter(({ template }) => listsIn(template).every((name) => name in lists));
+    this.sentences = { templates: templates.map(({ template }) => template), lists };
+    this.#orders = templates.filter(({ changes }) => changes).map(({ template }) => template);
+    this.menu = settings.language === 'en' ? (sentences.menu ?? []) : [];
   }
 
   /** Every request. A node may come before or after its command, and the small words may be left out. */
   #requestGrammar(): Grammar {
-    const { show, articles, prepositions, all } = this.#words;
+    const { show, articles, prepositions, all, allExplicitly } = this.#words;
     const either = (phrases: readonly string[]): string => phrases.join(' | ');
     const inGroup = (...groups: readonly Group[]): string => either(this.#phrases(COMMAND_NAMES.filter((name) => groups.includes(COMMANDS[name].group))));
-    const target = either([...(this.#forms.size > 0 ? ['{node}'] : []), ...all]);
+    const node = this.#forms.size > 0 ? ['{node}'] : [];
+    const target = either([...node, ...all]);
+    const changed = `[${either(prepositions)}] [${either(articles)}] (${either([...node, ...allExplicitly])})`;
+    const { negations, talk } = DECOYS[this.#settings.language];
     const lead = `[${either(show)}] [${either(articles)}]`;
     return {
       lists: this.sentences.lists,
       templates: [
-        `(${lead} (${inGroup('query', 'mesh')}) | ${inGroup('change')}) [[${either(prepositions)}] (${target})]`,
-        `(${target}) [${inGroup('query', 'change')} | ${this.#phrases(['status'])[0]}]`,
+        `${lead} (${inGroup('query', 'mesh')}) [[${either(prepositions)}] (${target})]`,
+        `(${target}) [${inGroup('query')} | ${this.#phrases(['status'])[0]}]`,
+        `(${inGroup('change')}) [${changed}]`,
+        ...node.map((name) => `${name} (${inGroup('change')})`),
+        `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
+        ...(this.#orders.length > 0 ? [`(don't | do not | never) (${either(this.#orders)})`] : []),
+        ...talk,
         inGroup('approval', 'setting', 'control'),
         ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
         ...this.sentences.templates,
@@ -79,7 +95,7 @@ export class Phrasebook {
   /** Has every challenge word, so that a recording of another challenge is heard as what it is. */
   challengeGrammar(): Grammar {
     const { challenge, yes, no } = this.#words;
-    return { templates: ['{word} [{word}]', ...yes, ...no, ...this.#phrases(['stop', 'repeat', 'slower'])], lists: { word: challenge } };
+    return { templates: ['{word} [{word}] [{word}] [{word}]', ...yes, ...no, ...this.#phrases(['stop', 'repeat', 'slower'])], lists: { word: challenge } };
   }
 
   /** The rest of a transcript that begins with the wake phrase. */
@@ -96,20 +112,40 @@ export class Phrasebook {
 
   /** The nodes meant, if the text is only a node's name. */
   nodesIn(text: string): readonly string[] {
-    const { nodes, rest } = this.#splitNode(cleaned(text));
-    return rest === '' ? nodes : [];
+    const { nodes, rest, form } = this.#splitNode(cleaned(this.#bySound(text)));
+    return rest === '' && this.#isExplicit(form, nodes) ? nodes : [];
+  }
+
+  /** "Everything" and "all" are too short, and too common, to stand for every node in a change. */
+  #isExplicit(form: string | undefined, nodes: readonly string[]): boolean {
+    return !nodes.includes(ALL_NODES) || this.#words.allExplicitly.includes(form ?? '');
+  }
+
+  isOrder(request: Request): boolean {
+    if (request.command !== 'sentence') return COMMANDS[request.command].group === 'change' || ['acknowledge', 'approve', 'deny'].includes(request.command);
+    const said = cleaned(request.text);
+    const orders = { templates: this.#orders, lists: this.sentences.lists };
+    const verbs = [...nextWords(orders, []), ...this.#phrases(COMMAND_NAMES.filter((name) => COMMANDS[name].group === 'change'))];
+    return accepts(orders, said) || (!accepts(this.sentences, said) && verbs.some((verb) => !this.#forms.has(verb) && `${said} `.startsWith(`${verb} `)));
+  }
+
+  #bySound(text: string): string {
+    const { lists } = this.sentences;
+    const known = new Set(wordsOf({ templates: this.#requestGrammar().templates, lists: {} }));
+    return withNamesBySound(text, wordsOf({ templates: [], lists }), (word) => known.has(word));
   }
 
   /** One request for each node that the text may mean. */
   requestsIn(transcript: string): Request[] {
-    const text = this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ?? transcript;
+    const text = this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ?? this.#bySound(transcript);
     const said = cleaned(text);
-    if (said === '') return [];
+    if (said === '' || accepts({ templates: DECOYS[this.#settings.language].talk, lists: {} }, said)) return [];
     const whole = this.#commandOf(said);
     if (whole !== undefined) return [{ command: whole }];
     const { nodes, rest, form } = this.#splitNode(said);
     const command = rest === '' ? 'status' : this.#commandOf(rest);
     if (command === 'status' || command === 'alerts') return nodes.map((node) => (node === ALL_NODES ? { command } : { command: 'health', node }));
+    if (command !== undefined && COMMANDS[command].group === 'change' && !this.#isExplicit(form, nodes)) return [{ command }];
     if (command !== undefined && COMMANDS[command].sentence !== undefined) return nodes.map((node) => ({ command, node }));
     // Only text from the grammar is rewritten. Free text keeps its punctuation and goes to the sentence parser as it is.
     return this.#sentencesFor(form === undefined || text !== said ? undefined : said) ?? [{ command: 'sentence', text }];
@@ -129,7 +165,7 @@ export class Phrasebook {
   #splitNode(said: string): { readonly nodes: readonly string[]; readonly rest: string; readonly form?: string } {
     const [form] = said.match(anyOf([...this.#forms.keys(), ...this.#words.all])) ?? [];
     if (form === undefined) return { nodes: [], rest: said };
-    const rest = said.replace(new RegExp(`(?:\\b(?:${this.#words.prepositions.join('|')}) )?\\b${form}\\b`), '');
+    const rest = said.replace(new RegExp(`(?:\\b(?:${this.#words.prepositions.join('|')}) )?(?:\\b(?:${this.#words.articles.join('|')}) )?\\b${form}\\b`), '');
     return { nodes: this.#forms.get(form) ?? [ALL_NODES], rest: cleaned(rest), form };
   }
 

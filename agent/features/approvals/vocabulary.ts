@@ -1,0 +1,86 @@
+/** Sentences about the audit, the policy and the operators. */
+import { counted, isWithin, listing, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { type Answer, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { Fault } from '#core/errors/fault.ts';
+
+const OPERATIONS = { reboot: 'rebooted', restart: 'restarted', shutdown: 'shut down, turned off, powered off', update: 'updated, upgraded' };
+
+/** Verifies the log as `robonet audit` does. */
+async function auditAnswer(
+  entries: readonly string[],
+  asked: { readonly node?: string | undefined; readonly what?: readonly string[] | undefined; readonly range: TimeRange | undefined },
+): Promise<Answer> {
+  const [{ auditLog }, { createNodeCrypto }] = await Promise.all([import('#mesh/ledger/audit.ts'), import('#core/node/crypto.ts')]);
+  const verdict = auditLog(
+    createNodeCrypto(),
+    entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
+  );
+  if (verdict.kind !== 'holds') throw new Fault('RN-AGENT-021', `this node's log: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
+  const { node, what, range } = asked;
+  const kinds = what?.flatMap((kind) => (kind === 'restart' ? [kind, 'reboot'] : [kind]));
+  const rows = verdict.commands
+    .filter(({ since, targets }) => isWithin(since, range) && (node === undefined || targets.some(({ name }) => name === node)))
+    .filter(({ operation }) => kinds?.some((kind) => operation.includes(kind)) ?? true)
+    .toSorted((a, b) => b.since - a.since)
+    .map((view) => ({ time: momentWords(view.since), by: view.operators.join(', ') || view.by.name, command: view.what, result: view.phase }));
+  const [last] = rows;
+  const text =
+    last === undefined
+      ? `The audit has no such command${rangeWords(range)}. It holds only commands that needed approval.`
+      : `The latest of ${counted(rows.length, 'command')}${rangeWords(range)} was by ${last.by} on ${last.time}: ${last.command} (${last.result}).`;
+  return { text, rows: rows.slice(0, 50) };
+}
+
+export const vocabulary: Vocabulary = {
+  topic: 'approvals',
+  frames: [
+    frame({
+      method: 'log',
+      commands: ['audit'],
+      examples: ['show [me] the audit log [{range}]', 'who did what [{range}]'],
+      nouns: [
+        'audit log, audit trail, audit history, who did what, who approved, was approved, were approved, been approved, approval history, command history, commands',
+      ],
+      also: 'audit, recent, last, latest, entry, run, ran, risky, high-risk, that',
+      slots: { node: { type: 'node' }, range: { type: 'range' } },
+      input: () => ({}),
+      answer: auditAnswer,
+    }),
+    frame({
+      method: 'log',
+      commands: ['audit'],
+      examples: ['who {what} {node} [{range}]'],
+      nouns: ['who'],
+      also: 'last, approved, ordered, asked, requested',
+      slots: { what: { type: { choices: OPERATIONS }, isRequired: true }, node: { type: 'node' }, range: { type: 'range' } },
+      input: () => ({}),
+      answer: auditAnswer,
+    }),
+    frame({
+      method: 'policy',
+      commands: ['policy'],
+      examples: ['show [me] the [approval] policy'],
+      nouns: ['policy, admission, many approvals, many votes'],
+      also: 'approval, quorum, mode, needed, required, reboot',
+      input: () => ({}),
+      answer: ({ admission, voters, commands }) => ({
+        text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}.`,
+        rows: commands.map(({ name, risk, needed }) => ({ command: name, risk, approvals: needed })),
+      }),
+    }),
+    frame({
+      method: 'approvals.operators',
+      commands: ['operator list', 'operator'],
+      examples: ['(list|who are) the operators'],
+      nouns: ['operator, admin, administrator, has access, who is allowed, who may, permissions'],
+      also: 'role, rights, run, command, change, thing, do',
+      input: () => ({}),
+      answer: (operators) => ({
+        text: listing(
+          'operator',
+          operators.map(({ name, role }) => `${name} (${role})`),
+        ),
+      }),
+    }),
+  ],
+};

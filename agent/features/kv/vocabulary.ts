@@ -1,0 +1,59 @@
+/** Sentences about the key-value store. */
+import { counted, listing } from '#agent/platform/answers.ts';
+import { frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+const KEY: NameType = { nouns: 'key', list: async (api) => (await api.call('kv.list', { local: true })).entries.map(({ key }) => key) };
+const KV = 'kv, kv store, key-value, key-value store, key value store';
+const key = { type: KEY, isRequired: true, after: 'key, kv get, kv put, kv set' } as const;
+
+export const vocabulary: Vocabulary = {
+  topic: 'keys and values',
+  frames: [
+    frame({
+      method: 'kv.list',
+      commands: ['kv list'],
+      examples: ['list the keys'],
+      nouns: [`keys, ${KV}`],
+      also: 'value, entry, stored, set, contents',
+      input: () => ({}),
+      answer: ({ entries }) => ({
+        text: listing(
+          'key',
+          entries.map(({ key }) => key),
+        ),
+        rows: entries.map(({ key, value }) => ({ key, value })),
+      }),
+    }),
+    frame({
+      method: 'kv.get',
+      commands: ['kv get'],
+      examples: ['value of the key {key}'],
+      nouns: [`key, value, set to, get, read, look up, stored under, ${KV}`],
+      also: 'stored, under, store',
+      slots: { key },
+      input: ({ key }) => ({ key }),
+      answer: ({ key, value, encoding }) => ({ text: `${key} is ${encoding === 'utf8' ? `"${value}"` : 'binary data'}.` }),
+    }),
+    frame({
+      method: 'kv.put',
+      commands: ['kv put'],
+      examples: ['set the key {key} to {value}'],
+      verbs: 'set, change, update, kv set, kv put',
+      also: `${KV}, value`,
+      slots: { key, value: { type: 'word', isRequired: true, after: 'to, =' } },
+      input: ({ key, value }) => ({ key, value }),
+      answer: ({ key }) => ({ text: `${key} is set.` }),
+    }),
+    frame({
+      method: 'kv.delete',
+      commands: ['kv delete'],
+      examples: ['delete the key {key}'],
+      verbs: 'delete, remove',
+      nouns: [`key, ${KV}`],
+      also: 'from',
+      slots: { key: { type: KEY, isRequired: true } },
+      input: ({ key }) => ({ key }),
+      answer: ({ deleted }) => ({ text: `Deleted ${counted(deleted, 'key')}.` }),
+    }),
+  ],
+};

@@ -1,0 +1,209 @@
+/** Assigns every word of a sentence to a verb, noun or slot of one frame, in any order. Pure. */
+import type { NameType, TimeRange } from '#agent/platform/vocabulary.ts';
+import type { Utterance } from './courtesy.ts';
+import { ARTICLE, type CompiledFrame, type CompiledSlot, FILLER_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import { NOT_A_VALUE, spokenForm } from './intents.ts';
+import type { Lexicon } from './lexicon.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { durationOf, rangeOf } from './time-range.ts';
+import { textOf } from './tokenize.ts';
+
+/** Consecutive words. `next` is the position after them. */
+interface Gram {
+  readonly text: string;
+  readonly key: string;
+  readonly typed: string;
+  readonly start: number;
+  readonly next: number;
+  /** What it names, worked out when a frame first asks. */
+  range?: readonly [TimeRange | undefined];
+  nodes?: readonly string[];
+  forms?: readonly string[];
+}
+
+export interface Said {
+  readonly sentence: string;
+  readonly utterance: Utterance;
+  readonly lexicon: Lexicon;
+  readonly now: number;
+  /** At each position, the phrases that begin there, shortest first. Articles are left out. */
+  readonly grams: readonly (readonly Gram[])[];
+  readonly keys: readonly string[];
+}
+
+export interface Fill {
+  readonly slot: CompiledSlot;
+  /** Several if the words are ambiguous, or the slot takes several. None if the names are not loaded yet. */
+  readonly values: readonly unknown[];
+  readonly typed: string;
+  readonly isListed?: boolean;
+}
+
+export interface Filling {
+  /** Higher if more of the sentence is the frame's own. */
+  readonly score: number;
+  readonly fills: readonly Fill[];
+}
+
+interface Move {
+  readonly next: number;
+  readonly score: number;
+  /** The verb, nouns and slots that it supplies. */
+  readonly bits: number;
+  readonly fill?: Fill;
+}
+
+export interface FillOptions {
+  readonly names: Names;
+  /** Any few words may be a name of a type that is not loaded. */
+  readonly guessesNames?: boolean;
+  readonly allowsMissingSlots?: boolean;
+}
+
+const SCORES = { verb: 6, noun: 4, name: 5, slot: 3, unlisted: 1 } as const;
+const indexes = new WeakMap<readonly string[], ReadonlyMap<string, readonly string[]>>();
+
+export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon, now: number): Said {
+  const words = utterance.words.filter(({ text }) => !ARTICLE.test(text));
+  const stems = words.map(({ text }) => stemOf(text));
+  const grams = words.map(({ start }, at) =>
+    words.slice(at, at + LIMITS.phraseWordsMax).map(({ end }, extra): Gram => {
+      const next = at + extra + 1;
+      return { text: textOf(words.slice(at, next)), key: stems.slice(at, next).join(' '), typed: sentence.slice(start, end), start, next };
+    }),
+  );
+  return { sentence, utterance, lexicon, now, grams, keys: grams.flat().map(({ key }) => key) };
+}
+
+/** The best assignment that leaves no word over. */
+export function fillFrame(compiled: CompiledFrame, said: Said, options: FillOptions): Filling | undefined {
+  const { nouns, slots, verbs } = compiled;
+  const { isWish, allowsGerund } = said.utterance;
+  if (verbs.size > 0 && !isWish && !allowsGerund && !said.grams.slice(0, 2).some((grams) => grams.some(({ text }) => verbs.has(text)))) return undefined;
+  if (!nouns.every((list) => said.keys.some((key) => list.has(key)))) return undefined;
+  const nounBits = (2 ** nouns.length - 1) << 1;
+  const slotBit = (slot: CompiledSlot): number => 2 ** (1 + nouns.length + slots.indexOf(slot));
+  const required = slots.filter(({ isRequired }) => isRequired === true && options.allowsMissingSlots !== true);
+  const wanted = required.reduce((bits, slot) => bits | slotBit(slot), nounBits | (verbs.size > 0 ? 1 : 0));
+  const best = new Map<number, Filling | undefined>();
+  const from = (at: number, have: number): Filling | undefined => {
+    if (at === said.grams.length) return (have & wanted) === wanted ? { score: 0, fills: [] } : undefined;
+    const state = have * 256 + at;
+    if (best.has(state)) return best.get(state);
+    let result: Filling | undefined;
+    for (const { next, score, bits, fill } of movesAt(at, compiled, said, options, slotBit)) {
+      const isRepeat = (bits & have) === bits;
+      if (fill !== undefined && isRepeat && !takesSeveral(fill.slot)) continue;
+      // Free text begins after everything else.
+      if (fill?.slot.type === 'text' && ((have | bits) & wanted) !== wanted) continue;
+      const rest = from(next, have | bits);
+      const total = (rest?.score ?? 0) + (isRepeat && fill === undefined ? 0 : score);
+      if (rest !== undefined && total > (result?.score ?? -1)) result = { score: total, fills: fill === undefined ? rest.fills : [fill, ...rest.fills] };
+    }
+    best.set(state, result);
+    return result;
+  };
+  return from(0, 0);
+}
+
+export function takesSeveral({ type }: CompiledSlot): boolean {
+  return type === 'nodes' || (typeof type === 'object' && 'choices' in type);
+}
+
+function movesAt(at: number, compiled: CompiledFrame, said: Said, options: FillOptions, slotBit: (slot: CompiledSlot) => number): readonly Move[] {
+  const { verbs, nouns, also, slots } = compiled;
+  const fillers = FILLER_KEYS[verbs.size > 0 ? 'order' : 'question'];
+  const moves: Move[] = [];
+  for (const gram of said.grams[at] ?? []) {
+    const { key, next } = gram;
+    const length = next - at;
+    if (isVerb(gram, at, compiled, said)) moves.push({ next, score: SCORES.verb, bits: 1 });
+    const bits = nouns.reduce((all, list, index) => all | (list.has(key) ? 2 << index : 0), 0);
+    if (bits !== 0) moves.push({ next, score: fillers.has(key) ? 1 : SCORES.noun + length - 1, bits });
+    const isFiller = FILLER_KEYS.question.has(key);
+    const isOwn = also.has(key) || slots.some((slot) => isNameType(slot.type) && slot.words.has(key));
+    for (const slot of slots) {
+      const isFree = bits === 0 && !isOwn && !isFiller;
+      const found = valueAt(slot, gram, at, isFree, said, options);
+      if (found !== undefined) moves.push({ next: found.next, score: found.score, bits: slotBit(slot), fill: { slot, typed: gram.typed, ...found } });
+    }
+    if (isOwn || fillers.has(key) || slots.some(({ markers }) => markers.has(key))) moves.push({ next, score: 0, bits: 0 });
+  }
+  return moves;
+}
+
+/** The verb of an order comes first, or last after a bare name ("web restart"). A wish may have it in any form: "I need web restarted". */
+function isVerb({ text, key, next }: Gram, at: number, { verbs }: CompiledFrame, { utterance, grams }: Said): boolean {
+  if (verbs.size === 0) return false;
+  const isLast = next === grams.length;
+  if ((utterance.isWish && isLast && text.endsWith('ed')) || (utterance.allowsGerund && at === 0)) return [...verbs].some((verb) => keyOf(verb) === key);
+  const first = utterance.words[0]?.text ?? '';
+  if (!verbs.has(text) || ARTICLE.test(first)) return false;
+  return at === 0 || (at === 1 && !FILLER_KEYS.question.has(first) && (isLast || /^\d/.test(grams[next]?.[0]?.text ?? '')));
+}
+
+type Found = Pick<Fill, 'values' | 'isListed'> & { readonly next: number; readonly score: number; readonly typed?: string };
+
+function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, said: Said, { names, guessesNames }: FillOptions): Found | undefined {
+  const { type, markers } = slot;
+  const { text, key, next } = gram;
+  const { sentence, grams, lexicon } = said;
+  const length = next - at;
+  const found = (values: readonly unknown[] | undefined, score: number = SCORES.slot): Found | undefined =>
+    values === undefined || values.includes(undefined) ? undefined : { values, next, score };
+  const previous = grams[at - 1]?.[0]?.text ?? '';
+  const isMarked = (): boolean => [1, 2, 3].some((back) => markers.has(grams[at - back]?.[back - 1]?.key ?? ''));
+  switch (type) {
+    case 'node':
+    case 'nodes': {
+      gram.nodes ??= [lexicon.get(text)].flatMap((tag) => (tag?.kind === 'name' ? tag.names : []));
+      return found(gram.nodes.length === 1 || (type === 'nodes' && gram.nodes.length > 1) ? gram.nodes : undefined);
+    }
+    case 'number':
+      return found(/^(\d+|one)$/.test(text) ? [text === 'one' ? 1 : Number(text)] : undefined);
+    case 'duration':
+      // "In 2 hours" says when, not for how long.
+      return previous === 'in' || (length === 1 && !/^(for|next)$/.test(previous)) ? undefined : found([durationOf(text)]);
+    case 'range':
+      return found((gram.range ??= [rangeOf(text, said.now)]), SCORES.slot + length);
+    case 'text': {
+      if (length > 1 || (markers.size > 0 && !isMarked())) return undefined;
+      const typed = sentence.slice(gram.start).trim();
+      return { values: [typed], typed, next: grams.length, score: SCORES.unlisted };
+    }
+    case 'word': {
+      if (length > 1 || !isMarked()) return undefined;
+      const quoted = /^["'“](.+?)["'”](?!\w)/.exec(sentence.slice(gram.start - 1))?.[1];
+      if (quoted === undefined) return isFree || /^(on|one)$/.test(text) ? wordAt(gram, at, said) : undefined;
+      const end = grams.findIndex(([one]) => (one?.start ?? 0) > gram.start + quoted.length);
+      return { values: [quoted], typed: `"${quoted}"`, next: end < 0 ? grams.length : end, score: SCORES.slot };
+    }
+    default:
+  }
+  if (!isNameType(type)) return found([slot.words.get(key)], SCORES.slot + length - 1);
+  const list = names.get(type);
+  if (list === undefined && guessesNames === true) return length <= 4 && !FILLER_KEYS.question.has(key) ? found([], SCORES.name) : undefined;
+  const listed = list?.includes(gram.typed) === true ? [gram.typed] : list === undefined ? undefined : namesFor(gram, type, list);
+  if (listed !== undefined) return { values: listed, next, score: SCORES.name + length - 1, isListed: true };
+  const isUnlisted = length === 1 && isFree && (type.unlisted?.test(text) === true || (isMarked() && lexicon.get(text) === undefined));
+  return isUnlisted ? wordAt(gram, at, said) : undefined;
+}
+
+/** As it was typed: "30s" is two words to the tokenizer. */
+function wordAt({ text, typed, start }: Gram, at: number, { grams }: Said): Found | undefined {
+  if (NOT_A_VALUE.test(text) && !(text === 'on' && at === grams.length - 1)) return undefined;
+  const value = /^\d+$/.test(text) && !/\d/.test(typed) ? text : text === 'one' ? '1' : typed;
+  return { values: [value], next: grams.findLastIndex(([one]) => one?.start === start) + 1, score: SCORES.unlisted };
+}
+
+function namesFor(gram: Gram, type: NameType, list: readonly string[]): readonly string[] | undefined {
+  let index = indexes.get(list);
+  if (index === undefined) {
+    const forms = list.flatMap((name) => [...new Set([name, ...(type.aliases?.(name) ?? [])].map(spokenForm))].map((form) => ({ form, name })));
+    const usable = forms.filter(({ form }) => !NOT_A_VALUE.test(form));
+    index = new Map([...Map.groupBy(usable, ({ form }) => form)].map(([form, owners]) => [form, owners.map(({ name }) => name)]));
+    indexes.set(list, index);
+  }
+  const [said = '', typed = ''] = (gram.forms ??= [gram.text, gram.typed].map(spokenForm));
+  return index.get(said) ?? index.get(typed);
+}

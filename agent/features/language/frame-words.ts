@@ -1,0 +1,74 @@
+/** A frame's word lists as look-up tables, and the function words that every frame accepts. Pure. */
+import { phrases } from '#agent/features/queries/declarations/question.ts';
+import type { AnyFrame, FrameSlot, NameType } from '#agent/platform/vocabulary.ts';
+
+/** The names of the types that have been loaded. */
+export type Names = ReadonlyMap<NameType, readonly string[]>;
+
+export interface CompiledSlot extends FrameSlot {
+  readonly name: string;
+  readonly markers: ReadonlySet<string>;
+  /** The nouns of its name type, or the words of its choices, each with its value. */
+  readonly words: ReadonlyMap<string, string>;
+}
+
+/** All but `verbs` hold stems. */
+export interface CompiledFrame {
+  readonly frame: AnyFrame;
+  readonly topic: string;
+  readonly verbs: ReadonlySet<string>;
+  readonly nouns: readonly ReadonlySet<string>[];
+  readonly also: ReadonlySet<string>;
+  readonly slots: readonly CompiledSlot[];
+}
+
+export const ARTICLE = /^(the|a|an|my|our|,)$/;
+
+const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with, as, and, or, that, this, these, those, there, here, it, its, they, them, their, is, are, am, be, been,
+  being, was, were, do, does, did, has, have, had, having, got, get, me, us, i, we, you, your, can, could, would, may, want, need, like, know, see, show, list, tell, give, find,
+  display, view, look, take look, have look, let, pull up, bring up, check, read, report, fetch, grab, make sure, remind, which, what, who, where, how, how many, how much,
+  if, whether, any, anything, anyone, anybody, something, someone, somebody, all, every, each, everything, everywhere, anywhere, one, ones, some, node, machine, mesh, cluster,
+  robonet, so, just, still, currently, current, now, right now, at moment, at present, already, again, yet, really, actually, exactly, quick, so far, at all, exist, over, out there`;
+const ORDER_FILLERS = 'of, on, for, to, in, now, right now, right away, straight away, immediately, asap';
+
+/** The same for "fails", "failed" and "failing". */
+export function stemOf(word: string): string {
+  if (word.length <= 3 || /^(news|goes|does|used|using)$/.test(word)) return word;
+  const singular = word.replace(/ie[sd]$/, 'y').replace(/(?<![sui])s$/, '');
+  return singular
+    .replace(/(?<=...)(?:ing|ed)$/, '')
+    .replace(/(?<=...)e$/, '')
+    .replace(/([^s])\1$/, '$1');
+}
+
+export function keyOf(phrase: string): string {
+  return phrase
+    .split(' ')
+    .filter((word) => !ARTICLE.test(word))
+    .map(stemOf)
+    .join(' ');
+}
+
+const keysOf = (list = ''): ReadonlySet<string> => new Set(phrases(list).map(keyOf).filter(Boolean));
+
+/** Not stemmed in orders, where "ons" is no "on". */
+export const FILLER_KEYS = { question: keysOf(QUESTION_FILLERS), order: keysOf(ORDER_FILLERS) } as const;
+
+export function isNameType(type: FrameSlot['type'] | true | undefined): type is NameType {
+  return typeof type === 'object' && 'list' in type;
+}
+
+export function compileFrame(frame: AnyFrame, topic: string): CompiledFrame {
+  const slots = Object.entries(frame.slots ?? {}).map(([name, slot]): CompiledSlot => {
+    const lists = typeof slot.type === 'string' ? {} : isNameType(slot.type) ? { '': slot.type.nouns } : slot.type.choices;
+    const words = Object.entries(lists).flatMap(([value, list]) => [...keysOf(list)].map((key) => [key, value] as const));
+    return { ...slot, name, markers: keysOf(slot.after), words: new Map(words) };
+  });
+  return { frame, topic, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also: keysOf(frame.also) };
+}
+
+/** Every word of a frame as it was declared, for the spelling corrector. */
+export function wordsOfFrame({ verbs = '', nouns = [], also = '', slots = {} }: AnyFrame): readonly string[] {
+  const ofSlots = Object.values(slots).flatMap(({ type }) => (typeof type === 'string' ? [] : isNameType(type) ? [type.nouns] : Object.values(type.choices)));
+  return [verbs, also, ...nouns, ...ofSlots].join(' ').match(/[a-z0-9-]+/g) ?? [];
+}

@@ -1,0 +1,46 @@
+/** The command that is nearest to a sentence without a plan. Pure. */
+import type { Feature } from '#agent/platform/feature.ts';
+import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import type { Said } from './fill-frame.ts';
+import { type CompiledFrame, FILLER_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+
+/** Other words for the last word of a command. */
+const SYNONYMS: Readonly<Record<string, string>> = {
+  ...{ rm: 'delete remove erase wipe', remove: 'delete uninstall', forget: 'remove evict kick', revoke: 'delete remove', put: 'upload save', get: 'download' },
+  ...{ invite: 'add', bar: 'ban block', prune: 'purge clean', deny: 'reject', store: 'file object folder', node: 'machine pi', update: 'upgrade' },
+};
+
+const commandLists = new WeakMap<readonly Feature[], readonly string[]>();
+
+/** Every command that can be run, such as "service stop". */
+export function commandsOf(features: readonly Feature[]): readonly string[] {
+  const namesOf = (prefix: string, { name, run, hidden, verbs = [] }: VerbSpec): readonly string[] =>
+    hidden === true ? [] : [...(run === undefined ? [] : [prefix + name]), ...verbs.flatMap((verb) => namesOf(`${prefix}${name} `, verb))];
+  const commands =
+    commandLists.get(features) ??
+    features
+      .flatMap((feature) => feature.commands?.(features) ?? [])
+      .flatMap((group) => group.commands.flatMap((command) => namesOf('parent' in group ? `${group.parent} ` : '', command)));
+  commandLists.set(features, commands);
+  return commands;
+}
+
+export function nearestCommand(said: Said, frames: readonly CompiledFrame[], names: Names, commands: readonly string[]): string | undefined {
+  const grams = said.grams.flat();
+  const keys = new Set(said.keys.filter((key) => !FILLER_KEYS.question.has(key)));
+  if (grams.some(({ text }) => said.lexicon.isName(text))) keys.add(keyOf('node'));
+  for (const [type, list] of names) if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
+  const ofFrames = frames.map(({ frame, verbs, nouns, slots }) => {
+    const lists = [...nouns, ...slots.filter(({ type }) => isNameType(type)).map(({ words }) => words)];
+    const hits = lists.filter((list) => [...keys].some((key) => list.has(key))).length + (grams.some(({ text }) => verbs.has(text)) ? 1 : 0);
+    return { command: frame.commands[0], score: hits - 0.8 * (lists.length + Math.sign(verbs.size) - hits) };
+  });
+  const ofCommands = commands.map((command) => {
+    const words = command.split(' ');
+    const hits = words.filter((word) =>
+      [word, ...(SYNONYMS[word]?.split(' ') ?? [])].some((one) => keys.has(one) || (one.length > 3 && keys.has(stemOf(one)))),
+    ).length;
+    return { command, score: /^(nodes?|run|do|ask|map|top)$/.test(command) ? 0 : 1.1 * hits - 1.1 * (words.length - hits) };
+  });
+  return [...ofFrames, ...ofCommands].filter(({ score }) => score > 0.3).sort((a, b) => b.score - a.score)[0]?.command;
+}

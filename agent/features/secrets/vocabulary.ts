@@ -1,0 +1,24 @@
+/** Sentences about secrets. No sentence shows or sets a value. */
+import { listing } from '#agent/platform/answers.ts';
+import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+export const vocabulary: Vocabulary = {
+  topic: 'secrets',
+  frames: [
+    frame({
+      method: 'secrets.list',
+      commands: ['secret list'],
+      examples: ['list the secrets'],
+      nouns: ['secrets'],
+      also: 'stored, set, defined, name',
+      input: () => ({}),
+      answer: (secrets) => ({
+        text: listing(
+          'secret',
+          secrets.map(({ name }) => name),
+        ),
+        rows: secrets.map(({ name, nodes }) => ({ secret: name, 'readable on': nodes.join(', ') })),
+      }),
+    }),
+  ],
+};

@@ -1,0 +1,38 @@
+/** Wording that the answers of several vocabularies share. */
+import type { TimeRange } from './vocabulary.ts';
+
+export function counted(count: number, noun: string): string {
+  return `${String(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** "a, b and c", or "a, b and 7 more". */
+export function listOf(items: readonly string[], max = 8): string {
+  const shown = items.length > max + 1 ? [...items.slice(0, max), `${String(items.length - max)} more`] : items;
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`;
+}
+
+/** "2 pools: a and b." */
+export function listing(noun: string, names: readonly string[]): string {
+  return names.length === 0 ? `There are no ${noun}s.` : `${counted(names.length, noun)}: ${listOf(names)}.`;
+}
+
+/** "Tue 3 Mar at 04:10", in local time. */
+export function momentWords(at: number): string {
+  const date = new Date(at);
+  const [weekday = '', month = ''] = date.toDateString().split(' ');
+  return `${weekday} ${String(date.getDate())} ${month} at ${date.toTimeString().slice(0, 5)}`;
+}
+
+export function isWithin(at: number, range: TimeRange | undefined): boolean {
+  return range === undefined || (at >= range.from && at <= (range.to ?? Infinity));
+}
+
+/** The range with a space before it, or nothing. */
+export function rangeWords(range: TimeRange | undefined): string {
+  return range === undefined ? '' : ` ${range.text}`;
+}
+
+/** A further sentence for nodes that did not answer, or nothing. */
+export function unknownFor(nodes: readonly string[]): string {
+  return nodes.length === 0 ? '' : ` It is unknown for ${listOf(nodes)}, which did not answer.`;
+}

@@ -1,0 +1,36 @@
+/** A mesh that exists only as names, for reading sentences without agents. */
+import { features } from '#agent/features.ts';
+import { loadCatalog } from '#agent/features/config/catalog.ts';
+import { Lexicon } from '#agent/features/language/lexicon.ts';
+import { interpret } from '#agent/features/language/planner.ts';
+import type { Reading } from '#agent/features/language/reading.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+
+export const NOW = new Date(2026, 2, 5, 14, 30).getTime();
+
+export const namedLexicon = new Lexicon({
+  names: ['laptop', 'nas', 'pi-attic', 'pi-kitchen'],
+  skills: ['code-execution', 'data-processing', 'folder=photos'],
+});
+
+const named = (...names: readonly string[]): readonly { name: string }[] => names.map((name) => ({ name }));
+
+const ANSWERS: Readonly<Record<string, unknown>> = {
+  'services.list': named('web', 'mqtt'),
+  'workflows.list': { workflows: named('backup'), runs: [] },
+  'pools.status': { pools: named('thumbs') },
+  'objects.list': { objects: named('docs/tax.txt'), folders: ['docs/'] },
+  'kv.list': { entries: [{ key: 'greeting' }] },
+  'config.get': { nodes: [{ settings: (await loadCatalog(features)).map(({ name }) => ({ key: name })) }] },
+  'alerts.list': { alerts: [{ rule: 'disk-full' }] },
+  'alerts.rules': { rules: named('disk-full', 'node-down') },
+  'forge.list': { strikers: [{ models: [{ id: 'llama:latest' }] }] },
+  'plugins.manifests': named('weather'),
+};
+
+/** Answers only the calls that list names. */
+export const namesApi = { call: (method: string) => Promise.resolve(ANSWERS[method] ?? []) } as unknown as ApiCaller;
+
+export function readOnNamedMesh(sentence: string, previous?: string): Promise<Reading> {
+  return interpret(sentence, { lexicon: namedLexicon, now: NOW }, features, namesApi, previous);
+}
