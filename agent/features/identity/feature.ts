@@ -7,6 +7,7 @@ export const identity: Feature = {
   requires: ['approvals', 'discovery', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
 };

@@ -57,11 +57,10 @@ async function said(...words: readonly string[]): Promise<{ readonly code: numbe
 }
 
 describe('robonet do', () => {
-  it('shows the plan, carries it out, and names who fits with the values that speak for it (K-14)', async () => {
+  it('answers first, gives the plan in one line, and names who fits with the values that speak for it (K-14)', async () => {
     const { code, out, err } = await said('which nodes are hot and low on disk?');
     expect([code, out.split('\n')[0]]).toEqual([0, '1 of 3 nodes is hot and is low on disk space: cellar (83.2 °C and 91 %).']);
-    expect(err).toContain('reads only, changes nothing');
-    expect(err).toContain('filter      temperature: temperature >= 70 and disk: used >= 85');
+    expect(err).toMatch(/^plan \w+: reads only, changes nothing \(check the temperature and disk of 3 nodes: .*\)\n$/);
   });
 
   it('shows what was asked of the nodes that something else has chosen', async () => {

@@ -38,7 +38,7 @@ export function rangeOf(words: string, now: number): TimeRange | undefined {
   const [, preposition, rest = ''] = /^(?:(in|over|during|for|within|from|on|since|through|throughout) )?(.*)$/.exec(words) ?? [];
   const text = SYNONYMS[words] ?? SYNONYMS[rest] ?? rest;
   const [, last, length = ''] = /^(last |past |previous )?(.+)$/.exec(text) ?? [];
-  const duration = last !== undefined || (preposition !== undefined && /^\d/.test(length)) ? durationOf(length) : undefined;
+  const duration = last !== undefined || (/^(over|for|during|within)$/.test(preposition ?? '') && /^\d/.test(length)) ? durationOf(length) : undefined;
   if (duration !== undefined) return { from: now - duration, to: undefined, text: `in the last ${length.replace(/^(few|several)/, '5')}` };
   const span = spanOf(text, now);
   if (span === undefined || span[0] > now) return undefined;

@@ -2,10 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { features } from '#agent/features.ts';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
+import { namesApi, NOW } from '#test/kit/sentence-mesh.ts';
 import { corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
-import { loadIntents } from './planner.ts';
-import { changesSomething, readSentence } from './read-sentence.ts';
+import { loadNames, loadVocabularies, nameTypesOf } from './planner.ts';
+import { readSentence } from './read-sentence.ts';
+import { changesSomething } from './reading.ts';
 import { speechGrammar } from './speech-grammar.ts';
 import { parseTemplate, type Template } from './template.ts';
 
@@ -85,19 +87,24 @@ describe('node names', () => {
 });
 
 it("every sentence of the speech grammar has a plan, including those of the features' vocabularies", async () => {
-  const intents = (await loadIntents(features)).map((loaded) => {
-    const loadedSlots = Object.entries(loaded.intent.slots ?? {}).filter(([, slot]) => typeof slot === 'function');
-    return { ...loaded, lists: Object.fromEntries(loadedSlots.map(([name]) => [name, ['wedding-album']])) };
-  });
-  const { templates, lists } = speechGrammar(corpusLexicon, intents);
+  const { frames } = await loadVocabularies(features);
+  const names = await loadNames(nameTypesOf(frames), namesApi);
+  const declared = { frames, names, intents: [], now: NOW };
+  const { templates, lists, menu = [] } = speechGrammar(corpusLexicon, declared);
+  expect(menu.length).toBeGreaterThan(50);
   const expand = ([part, ...rest]: Template): readonly string[] => {
     if (part === undefined) return [''];
-    const heads = 'word' in part ? [part.word] : 'choices' in part ? part.choices.flatMap(expand) : lists[part.slot]!.slice(part.slot === 'node' ? -2 : 0);
+    const heads =
+      'word' in part
+        ? [part.word]
+        : 'choices' in part
+          ? part.choices.flatMap(expand)
+          : lists[part.slot]!.slice(0, /^(topic|state|superlative)$/.test(part.slot) ? undefined : 1);
     return heads.flatMap((head) => expand(rest).map((tail) => `${head} ${tail}`.trim()));
   };
   const wrong = templates.flatMap(({ template, changes }) =>
     expand(parseTemplate(template)).filter((sentence) => {
-      const reading = readSentence(sentence, corpusLexicon, intents);
+      const reading = readSentence(sentence, corpusLexicon, declared);
       return reading.kind !== 'graph' || changesSomething(reading) !== changes || reading.corrections !== undefined;
     }),
   );

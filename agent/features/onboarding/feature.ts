@@ -8,6 +8,7 @@ export const onboarding: Feature = {
   exports: ['reports/limits.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: true,

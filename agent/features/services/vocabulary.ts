@@ -147,7 +147,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['service update'],
       examples: ['run {replicas} replicas of {name}'],
-      verbs: 'run, set, make, keep, change, use, bump, increase, reduce, raise, lower',
+      verbs: 'want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower',
       nouns: [REPLICAS],
       also: 'with, up to, down to, just, only, number of, count, run, have',
       slots: { name, replicas: { type: 'number', isRequired: true } },

@@ -1,0 +1,122 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { features } from '#agent/features.ts';
+import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
+import { contractOf } from '#agent/runtime/declarations.ts';
+import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
+import { corpus, corpusLexicon } from '#test/kit/sentences.ts';
+import { faultOf, interpret } from './planner.ts';
+import { readSentence } from './read-sentence.ts';
+import { changesSomething, planId } from './reading.ts';
+import { rangeOf } from './time-range.ts';
+
+const rows = readFileSync(join(import.meta.dirname, '../../../test/vectors/sentences/frames.txt'), 'utf8')
+  .split('\n')
+  .filter((line) => /^[^#].* => /.test(line))
+  .map((line) => line.split(' => '));
+const methods = Object.assign({}, ...(await Promise.all(features.map(contractOf))).map(({ api }) => api));
+const single = rows.filter(([sentence, meaning]) => !sentence.includes(' | ') && !/^(none|query|act)/.test(meaning)).map(([sentence]) => sentence);
+
+test('sentences reach their methods with valid input', async () => {
+  const wrong = [];
+  for (const [said, meaning] of rows) {
+    const reading = await readOnNamedMesh(...said.split(' | ').reverse());
+    const [step] = reading.graph ?? [];
+    const kind = step === undefined ? 'none' : (step.method ?? (changesSomething(reading) ? 'act' : 'query'));
+    const text = step === undefined ? faultOf(reading).message : JSON.stringify(reading.graph);
+    const [expected, ...words] = meaning.split(' ');
+    const isValid = methods[kind]?.input.safeParse(step.input).success ?? true;
+    if (kind !== expected || !isValid || !words.every((word) => text.includes(word))) wrong.push(`${said} => ${kind} ${text}`);
+  }
+  expect(wrong).toEqual([]);
+});
+
+test('an unknown word leaves no plan, and a prohibition or a doubt no change', async () => {
+  const wrong = [];
+  for (const sentence of single) {
+    for (const said of [`xyzzy ${sentence}`, `${sentence} xyzzy`]) if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
+    if (!changesSomething(await readOnNamedMesh(sentence))) continue;
+    for (const said of ["don't #", 'never #', 'should we #', 'maybe #', '#, or not'].map((form) => form.replace('#', sentence)))
+      if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
+  }
+  expect(wrong).toEqual([]);
+});
+
+test('any sequence of known words gives a refusal, or a change only if it has a verb of change', async () => {
+  const words = [...new Set(single.flatMap((sentence) => sentence.split(' ')))];
+  const property = fc.asyncProperty(fc.array(fc.constantFrom(...words), { maxLength: 6 }), async (said) => {
+    const reading = await readOnNamedMesh(`did ${said.join(' ')}`);
+    expect(reading.kind === 'graph' && changesSomething(reading)).toBe(false);
+  });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
+});
+
+test('frames change no plan of the machine queries on a mesh without names', async () => {
+  const api = {
+    call: () =>
+      Promise.resolve(
+        Object.assign([], { workflows: [], runs: [], pools: [], objects: [], folders: [], entries: [], nodes: [], alerts: [], rules: [], strikers: [] }),
+      ),
+  };
+  const changed = [];
+  for (const { sentence } of corpus.filter(({ meaning }) => meaning.includes('|'))) {
+    const reading = await interpret(sentence, { lexicon: corpusLexicon, now: NOW }, features, api);
+    if (reading.kind !== 'graph' || planId(reading) !== planId(readSentence(sentence, corpusLexicon))) changed.push(sentence);
+  }
+  expect(changed).toEqual([]);
+});
+
+describe('time ranges, on Thursday 5 March at 14:30', () => {
+  const local = (at) => (at === undefined ? 'now' : new Date(at).toString().slice(8, 21).replace(' 2026', ''));
+
+  test.each([
+    ['last night', '04 18:00', '05 08:00'],
+    ['since tuesday', '03 00:00', 'now'],
+    ['on thursday', '26 00:00', '27 00:00'],
+    ['yesterday afternoon', '04 12:00', '04 18:00'],
+    ['over last 6 hours', '05 08:30', 'now'],
+    ['this week', '02 00:00', 'now'],
+    ['at 3 am', '05 02:30', '05 03:30'],
+    ['yesterday at 3 pm', '04 14:30', '04 15:30'],
+    ['since 2 days ago', '03 00:00', 'now'],
+  ])('%s', (words, from, to) => {
+    const range = rangeOf(words, NOW);
+    expect([local(range.from), local(range.to)]).toEqual([from, to]);
+  });
+
+  test.each(['this evening', 'tomorrow', 'at 25:00', 'last 3 apples', '3', 'in 2 hours'])('"%s" is none', (words) =>
+    expect(rangeOf(words, NOW)).toBeUndefined(),
+  );
+
+  test('do not change the id of a plan as time passes', async () => {
+    const idAt = async (now) => planId(await interpret('what happened in the last hour', { lexicon: namedLexicon, now }, features, namesApi));
+    expect(await idAt(NOW)).toBe(await idAt(NOW + 5_000));
+  });
+});
+
+describe('an outage', () => {
+  const event = (seconds, node, subject, state) => ({
+    at: NOW + seconds * 1_000,
+    node,
+    code: `MEMBER_${state.toUpperCase()}`,
+    level: state === 'down' ? 'warning' : 'info',
+    text: `${subject} is ${state}: why`,
+  });
+  const sides = ['a', 'b'].flatMap((node) => [
+    [node, 'nas'],
+    ['nas', node],
+  ]);
+  const lines = [...sides.map((side) => event(0, ...side, 'down')), ...sides.map((side) => event(120, ...side, 'up'))];
+  const ask = (timeline, self) =>
+    timelineAnswer({ truncated: false, unreachable: [], ...timeline }, { range: rangeOf('today', NOW), self, isAboutOutages: true }).text;
+
+  test.each(['a', 'nas'])("is one episode from the majority's view, asked on %s", (self) => {
+    expect(ask({ lines }, self)).toMatch(/^nas was offline for 2 ?m\w* from Thu 5 Mar at 14:30\.$/);
+  });
+
+  test('is unknown where records are missing', () => {
+    expect(ask({ lines: [], truncated: true, unreachable: ['nas'] }, 'a')).toMatch(/Only the latest.*unknown for nas/);
+  });
+});

@@ -1,0 +1,33 @@
+/** Sentences that help to find a board. */
+import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+const slots = { node: { type: 'node', isRequired: true } } as const;
+const PURPOSE = 'node, its, so i can find it, so i can see it, so that i can find it, so i know which one it is';
+const answer = ({ name, signs }: { readonly name: string; readonly signs: string }): Answer => ({ text: `${name}: ${signs}.` });
+
+export const vocabulary: Vocabulary = {
+  topic: 'members',
+  frames: [
+    frame({
+      method: 'blink',
+      commands: ['blink'],
+      examples: ['blink {node}'],
+      verbs: 'blink',
+      also: `led, light, ${PURPOSE}`,
+      slots,
+      input: ({ node }) => ({ node }),
+      answer,
+    }),
+    frame({
+      method: 'blink',
+      commands: ['blink'],
+      examples: ['flash the light on {node}'],
+      verbs: 'flash, make',
+      nouns: ['led, light, blink'],
+      also: PURPOSE,
+      slots,
+      input: ({ node }) => ({ node }),
+      answer,
+    }),
+  ],
+};
