@@ -76,7 +76,7 @@ export interface FrameSlot {
   /** `word` is one word or a quotation, and `text` the rest of the sentence. `choices` maps values to their words, and gives all that were said. */
   readonly type: 'node' | 'nodes' | 'number' | 'duration' | 'range' | 'word' | 'text' | NameType | { readonly choices: Readonly<Record<string, string>> };
   readonly isRequired?: true;
-  /** The words that introduce a `word` or a `text`. After one of them, a name need not be listed. */
+  /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
   /** What a sentence without this duration or range is taken to say. */
   readonly fallback?: string;

@@ -25,6 +25,7 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   'alerts.list': { alerts: [{ rule: 'disk-full' }] },
   'alerts.rules': { rules: named('disk-full', 'node-down') },
   'forge.list': { strikers: [{ models: [{ id: 'llama:latest' }] }] },
+  'volumes.list': [{ service: 'mqtt', name: 'state' }],
   'plugins.manifests': named('weather'),
 };
 

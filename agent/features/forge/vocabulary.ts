@@ -55,7 +55,7 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'forge.usage',
       commands: ['forge usage'],
-      examples: ['[show] [the] token usage [{range}]', 'how many tokens (did|have) (i|we) (use|used) [{range}]'],
+      examples: ['[show] [the] token usage [{range}]', 'how many tokens (did (i|we) use|have (i|we) used) [{range}]'],
       nouns: [`token, ${MODELS}, ai`, 'token, usage, used, spent, consumed, energy'],
       also: 'use, using, most, burn, burned, user, total',
       slots: { range: { type: 'range' } },

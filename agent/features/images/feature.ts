@@ -11,6 +11,7 @@ export const images: Feature = {
   exports: ['limits.ts', 'pull-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: (platform, wake) => {

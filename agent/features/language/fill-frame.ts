@@ -60,7 +60,7 @@ export interface FillOptions {
   readonly allowsMissingSlots?: boolean;
 }
 
-const SCORES = { verb: 6, noun: 4, name: 5, slot: 3, unlisted: 1 } as const;
+const SCORES = { verb: 6, noun: 4, name: 5, slot: 3, functionNoun: 2, unlisted: 1 } as const;
 const indexes = new WeakMap<readonly string[], ReadonlyMap<string, readonly string[]>>();
 
 export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon, now: number): Said {
@@ -84,7 +84,10 @@ export function fillFrame(compiled: CompiledFrame, said: Said, options: FillOpti
   const nounBits = (2 ** nouns.length - 1) << 1;
   const slotBit = (slot: CompiledSlot): number => 2 ** (1 + nouns.length + slots.indexOf(slot));
   const required = slots.filter(({ isRequired }) => isRequired === true && options.allowsMissingSlots !== true);
-  const wanted = required.reduce((bits, slot) => bits | slotBit(slot), nounBits | (verbs.size > 0 ? 1 : 0));
+  const wanted = required.reduce(
+    (bits, slot) => bits | slotBit(slot),
+    nounBits | (verbs.size > 0 && !(isWish && verbs.has('want') && /^\d/.test(said.keys[0] ?? '')) ? 1 : 0),
+  );
   const best = new Map<number, Filling | undefined>();
   const from = (at: number, have: number): Filling | undefined => {
     if (at === said.grams.length) return (have & wanted) === wanted ? { score: 0, fills: [] } : undefined;
@@ -119,13 +122,22 @@ function movesAt(at: number, compiled: CompiledFrame, said: Said, options: FillO
     const length = next - at;
     if (isVerb(gram, at, compiled, said)) moves.push({ next, score: SCORES.verb, bits: 1 });
     const bits = nouns.reduce((all, list, index) => all | (list.has(key) ? 2 << index : 0), 0);
-    if (bits !== 0) moves.push({ next, score: fillers.has(key) ? 1 : SCORES.noun + length - 1, bits });
+    const nounScore = bits === 0 ? 0 : fillers.has(key) ? SCORES.functionNoun : SCORES.noun + length - 1;
+    if (bits !== 0) moves.push({ next, score: nounScore, bits });
     const isFiller = FILLER_KEYS.question.has(key);
     const isOwn = also.has(key) || slots.some((slot) => isNameType(slot.type) && slot.words.has(key));
     for (const slot of slots) {
       const isFree = bits === 0 && !isOwn && !isFiller;
       const found = valueAt(slot, gram, at, isFree, said, options);
-      if (found !== undefined) moves.push({ next: found.next, score: found.score, bits: slotBit(slot), fill: { slot, typed: gram.typed, ...found } });
+      // "Warnings" is both the noun of a log search and its level.
+      const isBoth = typeof slot.type === 'object' && 'choices' in slot.type;
+      if (found !== undefined)
+        moves.push({
+          next: found.next,
+          score: found.score + (isBoth ? nounScore : 0),
+          bits: slotBit(slot) | (isBoth ? bits : 0),
+          fill: { slot, typed: gram.typed, ...found },
+        });
     }
     if (isOwn || fillers.has(key) || slots.some(({ markers }) => markers.has(key))) moves.push({ next, score: 0, bits: 0 });
   }
@@ -138,7 +150,8 @@ function isVerb({ text, key, next }: Gram, at: number, { verbs }: CompiledFrame,
   const isLast = next === grams.length;
   if ((utterance.isWish && isLast && text.endsWith('ed')) || (utterance.allowsGerund && at === 0)) return [...verbs].some((verb) => keyOf(verb) === key);
   const first = utterance.words[0]?.text ?? '';
-  if (!verbs.has(text) || ARTICLE.test(first)) return false;
+  // In "next run of backup", courtesy has removed "next".
+  if (!verbs.has(text) || ARTICLE.test(first) || grams[next]?.[0]?.text === 'of') return false;
   return at === 0 || (at === 1 && !FILLER_KEYS.question.has(first) && (isLast || /^\d/.test(grams[next]?.[0]?.text ?? '')));
 }
 
@@ -156,6 +169,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
   switch (type) {
     case 'node':
     case 'nodes': {
+      // A node after "from" or "on" is no destination.
+      if (markers.size > 0 && !isMarked()) return undefined;
       gram.nodes ??= [lexicon.get(text)].flatMap((tag) => (tag?.kind === 'name' ? tag.names : []));
       return found(gram.nodes.length === 1 || (type === 'nodes' && gram.nodes.length > 1) ? gram.nodes : undefined);
     }
@@ -185,7 +200,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
   if (list === undefined && guessesNames === true) return length <= 4 && !FILLER_KEYS.question.has(key) ? found([], SCORES.name) : undefined;
   const listed = list?.includes(gram.typed) === true ? [gram.typed] : list === undefined ? undefined : namesFor(gram, type, list);
   if (listed !== undefined) return { values: listed, next, score: SCORES.name + length - 1, isListed: true };
-  const isUnlisted = length === 1 && isFree && (type.unlisted?.test(text) === true || (isMarked() && lexicon.get(text) === undefined));
+  const isUnlisted =
+    length === 1 && isFree && (type.unlisted?.test(text) === true || (isMarked() && !/\w\ws$/.test(previous) && lexicon.get(text) === undefined));
   return isUnlisted ? wordAt(gram, at, said) : undefined;
 }
 

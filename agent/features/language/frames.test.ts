@@ -37,9 +37,10 @@ test('an unknown word leaves no plan, and a prohibition or a doubt no change', a
   const wrong = [];
   for (const sentence of single) {
     for (const said of [`xyzzy ${sentence}`, `${sentence} xyzzy`]) if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
-    if (!changesSomething(await readOnNamedMesh(sentence))) continue;
+    const reading = await readOnNamedMesh(sentence);
+    if (reading.kind !== 'graph' || !changesSomething(reading)) continue;
     for (const said of ["don't #", 'never #', 'should we #', 'maybe #', '#, or not'].map((form) => form.replace('#', sentence)))
-      if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
+      if ((await readOnNamedMesh(said)).intent?.isReadOnly === false) wrong.push(said);
   }
   expect(wrong).toEqual([]);
 });

@@ -36,7 +36,9 @@ function mentionsChange({ grams, lexicon }: Said, frames: readonly CompiledFrame
     const tag = lexicon.get(words[at] ?? '');
     if (!here.some(({ text }) => verbs.has(text)) && !(tag?.kind === 'change' && tag.word === words[at])) return false;
     if (at === 0) return !/^(status|history|count|log|logs|list|state|doctor|diagnostics|sure)$/.test(words[1] ?? '');
-    return /^(i|we|you|to|not|never|and|then)$/.test(words[at - 1] ?? '') && !words.slice(0, at).some((word) => /^(did|does|why|when|failed|due)$/.test(word));
+    return (
+      /^(i|we|you|to|not|never|and|then)$/.test(words[at - 1] ?? '') && !words.slice(0, at).some((word) => /^(did|does|why|when|failed|due|safe)$/.test(word))
+    );
   });
 }
 
@@ -59,12 +61,12 @@ export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guesse
 }
 
 /** Whether the frame knows better than a query of the machines: it has a name of this mesh or a time range, or says so. */
-export function isSpecific({ compiled, fills }: Match, names: Names): boolean {
+export function isSpecific({ compiled, fills }: Match, names: Names, queryHasTime: boolean): boolean {
   const { precedes } = compiled.frame;
   return (
     precedes === true ||
     (precedes !== undefined && (names.get(precedes)?.length ?? 0) > 0 && fills.length === 0) ||
-    fills.some(({ slot, isListed }) => isListed === true || slot.type === 'range')
+    fills.some(({ slot, isListed }) => isListed === true || (slot.type === 'range' && !queryHasTime))
   );
 }
 
@@ -124,7 +126,7 @@ function offer(question: string, { sentence }: Said, ...sentences: readonly stri
 function valueOf(slot: CompiledSlot, fills: readonly Fill[], now: number): unknown {
   const values = fills.filter((fill) => fill.slot === slot).flatMap((fill) => fill.values);
   if (values.length > 0) return takesSeveral(slot) ? [...new Set(values)] : values[0];
-  return slot.fallback === undefined ? undefined : slot.type === 'range' ? rangeOf(slot.fallback, now) : durationOf(slot.fallback);
+  return slot.fallback === undefined ? undefined : slot.type === 'range' ? rangeOf(slot.fallback.replace(' the ', ' '), now) : durationOf(slot.fallback);
 }
 
 /** The frame's first example with these values. An optional part stays only if it has a value. */

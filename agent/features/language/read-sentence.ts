@@ -152,7 +152,8 @@ function readDeclared(said: Said, own: Reading, { frames, intents, names }: Decl
   }
   const whole = { start: 0, end: sentence.length };
   const isScheduled = (stepOf(own.graph, 'schedule') ?? stepOf(own.graph, 'wait')) !== undefined;
-  const specific = matches.filter((match) => !isScheduled && isSpecific(match, names) && match.compiled.verbs.size > 0 === changesSomething(own));
+  const hasTime = stepOf(own.graph, 'scatter')?.questions.includes('logs') === true || conditionsOf(own.graph).some(({ column }) => column === 'uptime');
+  const specific = matches.filter((match) => !isScheduled && isSpecific(match, names, hasTime) && match.compiled.verbs.size > 0 === changesSomething(own));
   const [first] = specific;
   const [node] = stepOf(own.graph, 'query')?.on ?? [];
   if (first !== undefined && node !== undefined && stepOf(own.graph, 'act')?.action === 'reboot')

@@ -84,7 +84,7 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
   });
   const spoken = frames.map((compiled) => spokenFrame(compiled, names, lists));
   return {
-    menu: spoken.flatMap(({ item }) => item ?? []),
+    menu: [...new Map(spoken.flatMap(({ item }) => (item === undefined ? [] : [[item.label, item] as const]))).values()],
     templates: [
       ...QUESTIONS.map((template) => ({ template, changes: false })),
       ...ORDERS.map((template) => ({ template, changes: true })),

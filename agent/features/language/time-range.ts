@@ -16,7 +16,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   ...{ 'while i was away': 'last 30 days', 'while i was gone': 'last 30 days', 'while i was out': 'last 24 hours', 'all night': 'last night' },
 };
 const DAY_PHRASE = new RegExp(`^(?:last )?(today|this(?= )|yesterday|${WEEKDAYS.join('|')})(?: (morning|afternoon|evening|night))?$`);
-const CLOCK = /^(?:(.+) )??(?:at |around |at about |at around |about )?(?:(noon|midnight)|(\d\d?)(?::(\d\d)|(?= [ap]m))(?: ([ap]m))?)(?: (?:on )?(.+))?$/;
+const CLOCK = /^(?:(.+?) )??(?:at about |at around |at |around |about )?(?:(noon|midnight)|(\d\d?)(?::(\d\d)|(?= [ap]m))(?: ([ap]m))?)(?: (?:on )?(.+))?$/;
 
 const HAS_TIME = /\d|day|night|morning|noon|evening|week|month|year|hour|min|sec|while|earlier|recently|lately|just now/;
 

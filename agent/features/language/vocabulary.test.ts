@@ -6,7 +6,7 @@ import { namesApi, NOW } from '#test/kit/sentence-mesh.ts';
 import { corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
 import { loadNames, loadVocabularies, nameTypesOf } from './planner.ts';
-import { readSentence } from './read-sentence.ts';
+import { readExactly } from './read-sentence.ts';
 import { changesSomething } from './reading.ts';
 import { speechGrammar } from './speech-grammar.ts';
 import { parseTemplate, type Template } from './template.ts';
@@ -104,7 +104,7 @@ it("every sentence of the speech grammar has a plan, including those of the feat
   };
   const wrong = templates.flatMap(({ template, changes }) =>
     expand(parseTemplate(template)).filter((sentence) => {
-      const reading = readSentence(sentence, corpusLexicon, declared);
+      const reading = readExactly(sentence, corpusLexicon, declared);
       return reading.kind !== 'graph' || changesSomething(reading) !== changes || reading.corrections !== undefined;
     }),
   );

@@ -30,6 +30,9 @@ function overview(services: readonly ServiceView[]): Answer {
 }
 
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
+const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, { name }: { name: string }): Answer => ({
+  text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unknownFor(unconfirmed)}`,
+});
 const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({ text: `${name} returns to its last healthy version.` });
 
 export const vocabulary: Vocabulary = {
@@ -148,7 +151,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service update'],
       examples: ['run {replicas} replicas of {name}'],
       verbs: 'want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower',
-      nouns: [REPLICAS],
+      nouns: [`${REPLICAS}, nodes, machines`],
       also: 'with, up to, down to, just, only, number of, count, run, have',
       slots: { name, replicas: { type: 'number', isRequired: true } },
       input: ({ name, replicas }) => ({ name, replicas }),
@@ -183,7 +186,17 @@ export const vocabulary: Vocabulary = {
       also: 'all nodes, every node, everywhere',
       slots: { name },
       input: ({ name }) => ({ name }),
-      answer: ({ unconfirmed }, { name }) => ({ text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unknownFor(unconfirmed)}` }),
+      answer: stopped,
+    }),
+    frame({
+      method: 'services.stop',
+      commands: ['service stop'],
+      examples: ['stop and remove the service {name}', 'shut {name} down'],
+      verbs: 'shut, take, bring, turn, switch',
+      nouns: ['down, off, offline'],
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: stopped,
     }),
   ],
 };

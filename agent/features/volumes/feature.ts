@@ -11,6 +11,7 @@ export const volumes: Feature = {
   exports: ['archive-command.ts', 'describe.ts', 'support.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),

@@ -73,7 +73,9 @@ export const vocabulary: Vocabulary = {
         '(does anything need|what needs) [my] approval',
         'are there any pending requests',
       ],
-      nouns: ['approval, approve, request, waiting for me, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation'],
+      nouns: [
+        'approval, approve, request, is waiting, anything waiting, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation',
+      ],
       also: 'waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command',
       input: () => ({}),
       answer: async ({ approvals, requests }, _, { api }) => {
@@ -124,7 +126,7 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'workflows.list',
       commands: ['workflow list'],
-      examples: ['next run of the workflow {name}', 'when does the {name} [workflow] run next'],
+      examples: ['when is the workflow {name} due', 'when does the {name} [workflow] run next'],
       nouns: ['next, due, schedule, scheduled, trigger, how often, history'],
       also: 'when, will, run, time',
       slots: { name },

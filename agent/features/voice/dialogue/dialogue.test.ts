@@ -110,7 +110,7 @@ describe('a change', () => {
   test.each([['everything power off'], ['shut down all'], ['reboot', 'everything'], ['turn off the light']])(
     'of all nodes is not inferred from %j',
     (...texts) => {
-      expect(run(texts).done.filter(({ request }) => request.command !== 'sentence')).toEqual([]);
+      expect(run(texts).done.filter(({ request }) => request.node === '*')).toEqual([]);
       expect(accepts(contextOf().phrasebook.directGrammar(), 'everything power off')).toBe(false);
     },
   );

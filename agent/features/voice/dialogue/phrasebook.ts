@@ -59,7 +59,7 @@ export class Phrasebook {
         `(${inGroup('change')}) [${changed}]`,
         ...node.map((name) => `${name} (${inGroup('change')})`),
         `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
-        ...(this.#orders.length > 0 ? [`(don't | do not | never) (${either(this.#orders)})`] : []),
+        ...(this.#orders.length > 0 ? [`(don't | do not | never) (${either(this.#orders.filter((order) => !order.startsWith('[please]')))})`] : []),
         ...talk,
         inGroup('approval', 'setting', 'control'),
         ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
