@@ -59,7 +59,7 @@ export class Phrasebook {
         `(${inGroup('change')}) [${changed}]`,
         ...node.map((name) => `${name} (${inGroup('change')})`),
         `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
-        ...(this.#orders.length > 0 ? [`(don't | do not | never) (${either(this.#orders.filter((order) => !order.startsWith('[please]')))})`] : []),
+        ...(this.#orders.length > 0 ? [`(don't | do not | never) (${either(this.#orders)})`] : []),
         ...talk,
         inGroup('approval', 'setting', 'control'),
         ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
