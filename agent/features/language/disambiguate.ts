@@ -293,7 +293,7 @@ const genericNouns: Rule = (tokens) =>
       return has(tokens, 'topic', 'condition') ? [] : [retag(token, { kind: 'topic', question: 'health' })];
     }
     if (token.kind !== 'topic') return [token];
-    if (/^the other/.test(token.text) && !tokens.some((other) => other !== token && questionOf(other) === 'ping') && has(tokens.toSpliced(at, 1), 'topic'))
+    if (token.text.startsWith('the other') && !tokens.some((other) => other !== token && questionOf(other) === 'ping') && has(tokens.toSpliced(at, 1), 'topic'))
       ask('other than which node? Say for example "all nodes except attic".');
     if ((token.question === 'services' && isAbout(others, 'ports')) || (token.text.endsWith('slow') && isAbout(others, 'ping'))) return [];
     if (token.isGeneric !== true) return [token];
