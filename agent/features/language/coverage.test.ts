@@ -25,7 +25,7 @@ const EXEMPT = {
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, service restore, workflow restore, alerts restore,
     node restore, store rebuild, drill *`,
   'it sets up the machine that it runs on': 'init, join, agent *, update, colonize *, store disk',
-  'it has no vocabulary yet': 'app *, image *, volume *, address *, ingress *, service address, service publish',
+  'it has no vocabulary yet': 'app *, name *, image *, volume *, address *, ingress *, service address, service publish',
 };
 
 const { frames } = await loadVocabularies(features);

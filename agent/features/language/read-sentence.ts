@@ -2,6 +2,7 @@
 import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { planFault } from '#agent/features/plans/type-check.ts';
 import type { Verbs } from '#agent/features/plans/verbs.ts';
+import { editDistance } from '#core/terminal/suggest.ts';
 import { applyCorrection, correctionIn } from './correction.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
 import { type Said, saidOf } from './fill-frame.ts';
@@ -178,14 +179,17 @@ function typosIn(sentence: string, lexicon: Lexicon, { frames, intents, names }:
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
   const framed = frameWords.get(frames) ?? [...new Set(frames.flatMap(({ frame }) => wordsOfFrame(frame)))];
   frameWords.set(frames, framed);
-  const own = new Set([...lexicon.words('mesh'), ...declared, ...framed, ...[...names.values()].flat()].filter((word) => !builtIn.has(word)));
+  const meshWords = new Set([...lexicon.words('mesh'), ...declared]);
+  const own = new Set([...meshWords, ...framed, ...[...names.values()].flat()].filter((word) => !builtIn.has(word)));
   const dictionary: Dictionary = { has: (word) => builtIn.has(word) || own.has(word), words: () => [...builtIn, ...own] };
   const isInflected = (text: string): boolean => FILLER_KEYS.question.has(text) || framed.some((word) => word[0] === text[0] && stemOf(word) === stemOf(text));
   const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(
     ({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined && !isInflected(text),
   );
   return (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
-    const suggestion = suggest(word.text, dictionary, lexicon);
+    // The frames have so many words that two slips would reach one from most other words.
+    const near = [...own].filter((one) => meshWords.has(one) || (Math.abs(one.length - word.text.length) <= 1 && editDistance(one, word.text) <= 1));
+    const suggestion = suggest(word.text, { ...dictionary, words: () => [...builtIn, ...near] }, lexicon);
     return suggestion === undefined ? [] : [{ word, ...suggestion }];
   });
 }
