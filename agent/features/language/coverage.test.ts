@@ -16,7 +16,7 @@ const EXEMPT = {
   'it runs until it is interrupted': 'kv watch, shell *, forward *',
   'it takes an id that nobody says':
     'task, trace, alerts unsilence, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
-  'it shows, takes or signs with a credential': `secret set, store key, store s3, forge api, prometheus *, invite, approve, deny, operator key, operator add, operator revoke, context *,
+  'it shows, takes or signs with a credential': `secret set, store key, store s3, store s3-key *, forge api, prometheus *, invite, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke, plugin authors`,
   'it cannot be undone, so its own command shows what is lost':
     'node forget, node close, leave, secret revoke, store prune, store purged, plugin remove, forge remove',

@@ -179,6 +179,7 @@ function typosIn(sentence: string, lexicon: Lexicon, { frames, intents, names }:
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
   const framed = frameWords.get(frames) ?? [...new Set(frames.flatMap(({ frame }) => wordsOfFrame(frame)))];
   frameWords.set(frames, framed);
+  const framedSet = new Set(framed);
   const meshWords = new Set([...lexicon.words('mesh'), ...declared]);
   const own = new Set([...meshWords, ...framed, ...[...names.values()].flat()].filter((word) => !builtIn.has(word)));
   const dictionary: Dictionary = { has: (word) => builtIn.has(word) || own.has(word), words: () => [...builtIn, ...own] };
@@ -188,8 +189,9 @@ function typosIn(sentence: string, lexicon: Lexicon, { frames, intents, names }:
   );
   return (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
     // The frames have so many words that two slips would reach one from most other words.
-    const near = [...own].filter((one) => meshWords.has(one) || (Math.abs(one.length - word.text.length) <= 1 && editDistance(one, word.text) <= 1));
-    const suggestion = suggest(word.text, { ...dictionary, words: () => [...builtIn, ...near] }, lexicon);
+    const isFar = (one: string): boolean =>
+      framedSet.has(one) && !meshWords.has(one) && (lexicon.get(one)?.kind ?? 'change') === 'change' && editDistance(one, word.text) > 1;
+    const suggestion = suggest(word.text, { ...dictionary, words: () => dictionary.words().filter((one) => !isFar(one)) }, lexicon);
     return suggestion === undefined ? [] : [{ word, ...suggestion }];
   });
 }
