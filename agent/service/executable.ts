@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, lstatSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UNIT_PATH } from '#agent/platform/paths.ts';
-import { selfCommand } from '#agent/service/self-command.ts';
+import { selfCommand } from '#agent/platform/self-command.ts';
 import { supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

@@ -6,7 +6,7 @@ import { endWords, forgetEnd, lastEnd } from '#agent/api/last-end.ts';
 import { CONFIG_DIRECTORY, RUN_DIRECTORY, SOCKET_NAME, STATE_DIRECTORY, UNIT_NAME, UNIT_PATH } from '#agent/platform/paths.ts';
 import { copyThisProgram, isThisProgram, serviceCommand } from '#agent/service/executable.ts';
 import { describeStep, planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
-import { selfCommand } from '#agent/service/self-command.ts';
+import { selfCommand } from '#agent/platform/self-command.ts';
 import { groupPlan, groupRemovalPlan } from '#agent/service/socket-group.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { previousPath } from '#provisioner/plan/gate.ts';

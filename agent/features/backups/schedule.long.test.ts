@@ -5,7 +5,7 @@ import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
 // The test runner is not the program.
-vi.mock('#agent/service/self-command.ts', () => ({ selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../main.ts')] }));
+vi.mock('#agent/platform/self-command.ts', () => ({ selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../main.ts')] }));
 
 test('a schedule runs on its node, and another node reports its age and its failure until it is cured', async () => {
   const mesh = await startAgents(['a', 'b']);

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
-import { selfCommand } from '#agent/service/self-command.ts';
+import { selfCommand } from '#agent/platform/self-command.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';

@@ -12,6 +12,8 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { holderOf, overlapOf, type Publication } from './publication.ts';
 
 const PROBED_NODES_MAX = 16;
+/** A probe starts up to three units, which is slow on a busy board. A command waits 15 s for its answer. */
+const PROBE_MS_MAX = 13_000;
 
 const refused = (text: string): Fault => new Fault(errors['RN-INGRESS-001'], text);
 
@@ -45,12 +47,13 @@ export async function checkPublication({ members, rpc, streams }: Platform, dire
     asked.slice(0, PROBED_NODES_MAX).map(async ({ aid, name }) => {
       // A node that cannot answer reports its conflicts later, as problems.
       const answer = await rpc
-        .call(aid, 'ingress.probe', input, { timeoutMs: 8_000 })
+        .call(aid, 'ingress.probe', input, { timeoutMs: PROBE_MS_MAX })
         .catch((error: unknown) => (isFault(error) ? null : Promise.reject(error)));
       return answer === null ? [] : [{ node: name, ...answer }];
     }),
   ).then((lists) => lists.flat());
-  if (answers.length === 0) throw refused(`no node can answer for ${wanted.name}.local: they are offline, run an older version, or have ingress.proxy off`);
+  if (answers.length === 0)
+    throw refused(`no node can answer for ${wanted.name}.local: they are offline or too busy, run an older version, or have ingress.proxy off`);
   const taken = answers.find((answer) => answer.taken !== null)?.taken;
   if (taken != null) throw refused(taken);
   for (const field of ['noHttp', 'noAddress'] as const)
