@@ -4,6 +4,7 @@ import { actions } from './features/actions/feature.ts';
 import { alerts } from './features/alerts/feature.ts';
 import { apply } from './features/apply/feature.ts';
 import { approvals } from './features/approvals/feature.ts';
+import { apps } from './features/apps/feature.ts';
 import { backups } from './features/backups/feature.ts';
 import { config } from './features/config/feature.ts';
 import { discovery } from './features/discovery/feature.ts';
@@ -71,6 +72,7 @@ export const features: readonly Feature[] = [
   volumes,
   ingress,
   services,
+  apps,
   apply,
   terminal,
   pools,

@@ -43,6 +43,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'objects-scale': async (options) => (await import('./objects/run.ts')).runScale(options),
   monitoring: async (options) => (await import('./monitoring/run.ts')).run(options),
   config: async (options) => (await import('./config/run.ts')).run(options),
+  compose: async (options) => (await import('./compose/run.ts')).run(options),
   forge: async (options) => (await import('./forge/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
   'map-files': ({ rounds, brief }) => runMapFiles(rounds, brief),

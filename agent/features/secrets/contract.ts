@@ -42,7 +42,13 @@ export const contract = {
       input: z.strictObject({ name, nodes: z.array(nodeReference).max(READERS_MAX), all: z.boolean() }),
       output: z.array(reader.extend({ name: z.string() })),
     },
-    'secrets.set': { summary: 'Store an encrypted secret.', role: 'admin', risk: 'high', input: z.strictObject({ name, envelope }), output: requested },
+    'secrets.set': {
+      summary: 'Store an encrypted secret.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ name, envelope, replaces: z.array(name).max(20).default([]).describe('secrets to delete with the same approval') }),
+      output: requested,
+    },
     'secrets.revoke': { summary: 'Delete a secret.', role: 'admin', risk: 'high', input: z.strictObject({ name }), output: requested },
   },
   rpc: {

@@ -7,6 +7,7 @@ import { DamageError } from '#agent/platform/state/state-file.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
+import type { Write } from '#mesh/store/types.ts';
 import { envelope, type Secrets } from './contract.ts';
 import { errors } from './errors.ts';
 import { publicKeyOf, unseal } from './envelope.ts';
@@ -25,6 +26,11 @@ export function start(platform: Platform): Service<'secrets'> {
       const prefix = usesPrefix(member.aid, name);
       return store.local.list(prefix).entries.map(({ key }) => `${key.slice(prefix.length)} on ${member.name}`);
     });
+
+  const deletionOf = (name: string): Write<unknown>[] => [
+    { kind: 'delete', key: `approved/${name}` },
+    ...members.list().map(({ aid }) => ({ kind: 'delete-prefix', prefix: usesPrefix(aid, name) }) as const),
+  ];
 
   const masks = new Masks(platform, () => nodeKey(platform.state));
   const masking = platform.health.loop('masking secrets');
@@ -80,14 +86,15 @@ export function start(platform: Platform): Service<'secrets'> {
         if (nodes.length === 0) throw new Fault('RN-CLI-001', `say which nodes need ${name}`, { next: 'Add --on NODE for each of them, or --all.' });
         return collectReaders(platform, { nodes, areNamed: !all, known });
       },
-      'secrets.set': async ({ name, envelope: sealed }) => {
+      'secrets.set': async ({ name, envelope: sealed, replaces }) => {
         const value = { ...sealed, setAt: clock.now().wall };
-        const { request } = await store.requestApproval({ writes: [{ kind: 'put', key: `approved/${name}`, value }] }, `set the secret ${name}`);
+        const replaced = replaces.filter((other) => other !== name);
+        const reason = `set the secret ${name}${replaced.length === 0 ? '' : ` and revoke ${replaced.join(', ')}`}`;
+        const { request } = await store.requestApproval({ writes: [{ kind: 'put', key: `approved/${name}`, value }, ...replaced.flatMap(deletionOf)] }, reason);
         return { request };
       },
       'secrets.revoke': async ({ name }) => {
-        const uses = members.list().map(({ aid }) => ({ kind: 'delete-prefix', prefix: usesPrefix(aid, name) }) as const);
-        const { request } = await store.requestApproval({ writes: [{ kind: 'delete', key: `approved/${name}` }, ...uses] }, `revoke the secret ${name}`);
+        const { request } = await store.requestApproval({ writes: deletionOf(name) }, `revoke the secret ${name}`);
         return { request };
       },
     },

@@ -1,0 +1,128 @@
+/** The app commands. Their handlers load only when they run. */
+import { nodeNames } from '#agent/cli/connection.ts';
+import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
+
+const files: ArgumentSpec = { form: '[file...]', text: 'Compose files, later ones overriding earlier ones, or a folder (default: the current one)' };
+const app: ArgumentSpec = { form: '[app]', text: "default: that of the current folder's Compose file" };
+const fileOptions: readonly OptionSpec[] = [
+  { flags: '-f, --file <file>', text: 'the same as the argument (repeatable)', repeatable: true },
+  { flags: '-p, --name <name>', text: "the app's name (default: `name` in the file, or its folder)" },
+  { flags: '--profile <name>', text: 'also enable the services of this profile (repeatable)', repeatable: true },
+  { flags: '--env-file <file>', text: 'read variables from this file instead of .env (repeatable)', repeatable: true },
+];
+const deployOptions: readonly OptionSpec[] = [
+  { flags: '-d, --detach', text: 'do not wait until the app is healthy' },
+  { flags: '--yes', text: 'do not ask for confirmation of grants and private values' },
+  reasonOption,
+  dryRunOption,
+];
+const invalid = [EXIT.badInput, 'the file cannot be deployed'] as const;
+const unknown = [EXIT.badInput, 'no such app or container'] as const;
+const deployExits: NonNullable<VerbSpec['exits']> = [[EXIT.failed, 'a container is failing'], noSuitableNode, notApproved, agentSilent];
+
+const verbs: readonly VerbSpec[] = [
+  {
+    name: 'up',
+    summary: 'show the difference to a Compose file, deploy it, and wait until it is healthy',
+    description: 'Host paths, devices, other grants and values from .env need approval.',
+    arguments: [files],
+    options: [...fileOptions, { flags: '--pull', text: 'also ask the registries for newer images' }, ...deployOptions],
+    examples: [
+      ['robonet app up', 'compose.yaml or docker-compose.yml in this folder'],
+      ['robonet app up wiki/compose.yaml --dry-run', 'only show the difference'],
+    ],
+    exits: [invalid, ...deployExits],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).up(invocation, context),
+  },
+  {
+    name: 'config',
+    summary: 'check a Compose file and print its resolved model; needs no mesh',
+    description: 'The model includes the values from .env. What roboNet would not apply is listed on standard error.',
+    arguments: [files],
+    options: fileOptions,
+    examples: [['robonet app config --json', 'as `docker compose config --format json`']],
+    exits: [invalid],
+    run: async (invocation, context) => (await import('./config-command.ts')).showConfig(invocation, context),
+  },
+  {
+    name: 'list',
+    summary: 'show apps and their containers',
+    arguments: [{ form: '[app]', text: 'only this app' }],
+    options: [{ flags: '--check', text: 'exit with 1 unless every listed app is healthy' }],
+    examples: [['robonet app list', 'all apps']],
+    exits: [[EXIT.failed, 'with --check, an app is not healthy'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./app-command.ts')).list(invocation, context),
+  },
+  {
+    name: 'logs',
+    summary: "print the output of an app's containers",
+    arguments: [app, { form: '[container]', text: 'only this container' }],
+    options: [
+      { flags: '-f, --follow', text: 'keep printing new lines' },
+      { flags: '--lines <number>', text: 'lines per node', parse: parseCount, default: 100 },
+      { flags: '--on <node>', text: 'only this node, also if the app no longer runs there', complete: nodeNames },
+    ],
+    examples: [['robonet app logs wiki db --follow', 'until Ctrl-C']],
+    exits: [[EXIT.partlyFailed, 'the log of a node cannot be read'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./app-command.ts')).showLogs(invocation, context),
+  },
+  {
+    name: 'exec',
+    summary: 'run a command in a container, and exit with its code',
+    arguments: [
+      { form: '<app>', text: 'the name of the app' },
+      { form: '<command...>', text: 'the container, unless the app has only one; then --, a program and its arguments', isForeign: true },
+    ],
+    options: [
+      { flags: '-i, --interactive', text: 'pass standard input on; there is no terminal' },
+      { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
+    ],
+    examples: [
+      ['robonet app exec wiki db -- pg_dump -U wiki', 'print a dump'],
+      ['robonet app exec -i wiki db -- psql -U wiki', 'read SQL from standard input'],
+    ],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context),
+  },
+  {
+    name: 'restart',
+    summary: 'restart an app, or one of its containers',
+    arguments: [app, { form: '[container]', text: 'only this container' }],
+    options: deployOptions,
+    examples: [['robonet app restart wiki web', 'the database keeps running']],
+    exits: [unknown, ...deployExits],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).restart(invocation, context),
+  },
+  {
+    name: 'update',
+    summary: 'show and deploy newer images under the same tags',
+    arguments: [app],
+    options: deployOptions,
+    examples: [['robonet app update wiki --dry-run', 'only show the newer digests']],
+    exits: [unknown, ...deployExits],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).update(invocation, context),
+  },
+  {
+    name: 'rollback',
+    summary: 'return to the previous healthy version; the data stays as it is',
+    arguments: [app],
+    options: deployOptions,
+    examples: [['robonet app rollback wiki', 'needs neither the file nor a registry']],
+    exits: [unknown, ...deployExits],
+    run: async (invocation, context) => (await import('./deploy-command.ts')).rollBack(invocation, context),
+  },
+  {
+    name: 'down',
+    summary: 'stop and remove an app; its data stays',
+    arguments: [app],
+    options: [dryRunOption],
+    examples: [['robonet app down wiki', '`robonet app up` starts it again with its volumes']],
+    exits: [[EXIT.tryAgain, 'a node is unreachable, and stops the app when it is back'], unknown, agentSilent],
+    run: async (invocation, context) => (await import('./app-command.ts')).down(invocation, context),
+  },
+];
+
+export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [{ name: 'app', summary: 'run a Docker Compose file', verbs }] }];

@@ -1,0 +1,116 @@
+/** A Compose file as a tree in which every value keeps its position and origin. */
+import type { FileProblem, Position } from '#core/node/user-files/problem.ts';
+
+export type Scalar = string | number | boolean | null;
+export type Json = Scalar | readonly Json[] | { readonly [key: string]: Json };
+type Value = Scalar | readonly Field[] | ReadonlyMap<string, Field>;
+
+export interface Field {
+  readonly value: Value;
+  readonly at: Position;
+  /** A number, date or extra host as it was typed, and as Compose turns it into text. */
+  readonly spelling?: { readonly typed: string; readonly text: string };
+  readonly tag?: 'reset' | 'override';
+  /** It comes from a variable or an environment file. */
+  readonly isPrivate?: boolean;
+  /** A path that was given relative to the Compose file. */
+  readonly isRelative?: boolean;
+  /** The model leaves it out when it is empty, zero or false. */
+  readonly isOptional?: boolean;
+}
+
+export class FieldError extends Error {
+  readonly at: Position;
+
+  constructor(at: Position, text: string) {
+    super(text);
+    this.at = at;
+  }
+}
+
+/** Errors prevent a deployment; warnings name what will differ from Docker. */
+export class Findings {
+  readonly errors: FileProblem[] = [];
+  readonly warnings: FileProblem[] = [];
+
+  error(at: Position, text: string): void {
+    addOnce(this.errors, at, text);
+  }
+
+  warn(at: Position, text: string): void {
+    addOnce(this.warnings, at, text);
+  }
+
+  /** Records a `FieldError`, so that one run reports all mistakes. */
+  attempt<Result>(step: () => Result): Result | undefined {
+    try {
+      return step();
+    } catch (error) {
+      if (!(error instanceof FieldError)) throw error;
+      this.error(error.at, error.message);
+      return undefined;
+    }
+  }
+}
+
+function addOnce(problems: FileProblem[], at: Position, text: string): void {
+  if (!problems.some((other) => other.text === text && other.line === at.line && other.file === at.file)) problems.push({ ...at, text });
+}
+
+export const isList = (value: Value | undefined): value is readonly Field[] => Array.isArray(value);
+export const isMapping = (value: Value | undefined): value is ReadonlyMap<string, Field> => value instanceof Map;
+export const itemsOf = (field: Field | undefined): readonly Field[] => (isList(field?.value) ? field.value : []);
+export const entriesOf = (field: Field | undefined): [string, Field][] => (isMapping(field?.value) ? [...field.value] : []);
+
+export function child(field: Field | undefined, ...keys: readonly string[]): Field | undefined {
+  return keys.reduce((parent, key) => (isMapping(parent?.value) ? parent.value.get(key) : undefined), field);
+}
+
+/** Empty for anything but a scalar. */
+export function textOf(field: Field | undefined): string {
+  return field === undefined || typeof field.value === 'object' ? '' : (field.spelling?.text ?? String(field.value));
+}
+
+/** A value derived from `origin`. */
+export function derived({ at, isPrivate, isRelative }: Field, value: Json | undefined): Field {
+  const base = { at, isPrivate, isRelative };
+  if (typeof value !== 'object' || value === null) return { ...base, value: value ?? null };
+  const inner = (part: Json): Field => derived({ ...base, value: null }, part);
+  if (Array.isArray(value)) return { ...base, value: value.map(inner) };
+  return { ...base, value: new Map(Object.entries(value).map(([key, part]) => [key, inner(part)])) };
+}
+
+/** Undefined removes a key. */
+export function withEntries(field: Field, entries: Iterable<readonly [string, Field | undefined]>): Field {
+  const value = new Map(entriesOf(field));
+  for (const [key, entry] of entries) {
+    if (entry === undefined) value.delete(key);
+    else value.set(key, entry);
+  }
+  return { ...field, value };
+}
+
+export function withDefaults(field: Field, defaults: Readonly<Record<string, Json>>): Field {
+  const missing = Object.entries(defaults).filter(([key]) => child(field, key)?.value == null);
+  return withEntries(
+    field,
+    missing.map(([key, value]) => [key, derived({ at: field.at, value: null }, value)]),
+  );
+}
+
+export function mapEntries(field: Field, change: (entry: Field, key: string) => Field | undefined): Field {
+  return withEntries(
+    field,
+    entriesOf(field).map(([key, entry]) => [key, change(entry, key)]),
+  );
+}
+
+export function isOmitted({ value, isOptional }: Field): boolean {
+  return isOptional === true && (isList(value) ? value.length === 0 : isMapping(value) ? value.size === 0 : !value);
+}
+
+export function toJson(field: Field): Json {
+  const { value } = field;
+  if (isList(value)) return value.map(toJson);
+  return isMapping(value) ? Object.fromEntries([...value].flatMap(([key, entry]) => (isOmitted(entry) ? [] : [[key, toJson(entry)]]))) : value;
+}

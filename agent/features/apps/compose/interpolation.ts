@@ -1,0 +1,66 @@
+/** `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`. */
+import type { Position } from '#core/node/user-files/problem.ts';
+import { type Field, FieldError, type Findings, isList, isMapping, mapEntries } from './field.ts';
+
+export type Lookup = (name: string) => string | undefined;
+
+/** Variables can double each other's length. */
+const CHARACTERS_MAX = 1024 * 1024;
+const DEPTH_MAX = 32;
+
+export function substitute(template: string, lookup: Lookup, at: Position, findings: Findings, depth = 0): string {
+  const invalid = (): FieldError => new FieldError(at, 'a ${ starts no valid variable; write ${NAME} or ${NAME:-default}, or $$ for a dollar sign');
+  if (depth > DEPTH_MAX) throw invalid();
+  const pattern = /\$(?:(\$)|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
+  let [result, position] = ['', 0];
+  for (let match = pattern.exec(template); match !== null; match = pattern.exec(template)) {
+    const [, dollar, bare, braced, operator = '}'] = match;
+    const name = bare ?? braced;
+    result += template.slice(position, match.index);
+    if (dollar !== undefined) result += '$';
+    else if (name === undefined) throw invalid();
+    else if (operator === '}') {
+      const value = lookup(name);
+      if (value === undefined) findings.warn(at, `the variable ${name} is not set, so it is empty; set it in .env, or write $$ for a dollar sign`);
+      result += value ?? '';
+    } else {
+      const end = closingBrace(template, pattern.lastIndex);
+      if (end < 0) throw invalid();
+      const word = template.slice(pattern.lastIndex, end);
+      const alternative = (): string => substitute(word, lookup, at, findings, depth + 1);
+      const value = lookup(name);
+      const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'));
+      if (operator.endsWith('?') && !isSet) throw new FieldError(at, `the variable ${name} is required${word && ` (${alternative()})`}; set it in .env`);
+      result += isSet === operator.endsWith('+') ? alternative() : (value ?? '');
+      pattern.lastIndex = end + 1;
+    }
+    if (result.length > CHARACTERS_MAX) throw new FieldError(at, 'the variables expand to more than 1 MiB; shorten them');
+    position = pattern.lastIndex;
+  }
+  return result + template.slice(position);
+}
+
+/** The matching brace on this line, or else the line's last one. */
+function closingBrace(template: string, start: number): number {
+  let [open, last] = [1, -1];
+  for (let index = start; index < template.length && template[index] !== '\n' && open > 0; index++) {
+    if (template[index] === '{') open++;
+    if (template[index] === '}') [open, last] = [open - 1, index];
+  }
+  return last;
+}
+
+/** Substitutes in values, not in keys. */
+export function interpolate(field: Field, lookup: Lookup, findings: Findings): Field {
+  const { value, at } = field;
+  if (isList(value)) return { ...field, value: value.map((item) => interpolate(item, lookup, findings)) };
+  if (isMapping(value)) return mapEntries(field, (entry) => interpolate(entry, lookup, findings));
+  if (typeof value !== 'string' || !value.includes('$')) return field;
+  let isPrivate = false;
+  const recording: Lookup = (name) => {
+    isPrivate ||= Boolean(lookup(name));
+    return lookup(name);
+  };
+  const text = findings.attempt(() => substitute(value, recording, at, findings)) ?? '';
+  return { ...field, value: text, isPrivate, isRelative: /^\$\{?PWD\b/.test(value) };
+}

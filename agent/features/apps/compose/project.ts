@@ -1,0 +1,87 @@
+/** Finds the files of a Compose project and resolves them as `docker compose config` does. Reads only through `Host`. */
+import { basename, dirname, join, resolve as resolvePath } from 'node:path';
+import { child, type Field, FieldError, type Findings, type Json, textOf, toJson } from './field.ts';
+import { substitute } from './interpolation.ts';
+import { resolve } from './resolve.ts';
+import { type Context, type Host, loadFiles, parseFile, startOf, withVariables } from './sources.ts';
+
+const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+const OVERRIDE_NAMES = ['compose.override.yml', 'compose.override.yaml', 'docker-compose.override.yml', 'docker-compose.override.yaml'];
+
+export interface ProjectOptions {
+  readonly workingDirectory: string;
+  /** Later files override earlier ones. A folder stands for its Compose file and override file; none, for the working directory. */
+  readonly files: readonly string[];
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly name?: string;
+  readonly profiles?: readonly string[];
+  readonly envFiles?: readonly string[];
+}
+
+export interface Project {
+  readonly model: Field;
+  readonly directory: string;
+  readonly lookup: Context['lookup'];
+  /** `.env` and every `env_file` that was read. */
+  readonly environmentFiles: ReadonlySet<string>;
+}
+
+/** Undefined if `findings` has errors. */
+export function loadProject(host: Host, options: ProjectOptions, findings: Findings): Project | undefined {
+  const project = findings.attempt(() => load(host, options, findings));
+  return findings.errors.length === 0 ? project : undefined;
+}
+
+function load(host: Host, { workingDirectory, files, environment, name: chosen, profiles = [], envFiles = [] }: ProjectOptions, findings: Findings): Project {
+  const absolute = (path: string): string => resolvePath(workingDirectory, path);
+  const isFolder = (path: string): boolean => host.kindOf(path).endsWith('folder');
+  const given = files.length === 0 ? [workingDirectory] : files.map(absolute);
+  const [first = workingDirectory] = given;
+  const folder = isFolder(first) ? first : dirname(first);
+  const variables = new Map(Object.entries({ PWD: workingDirectory, ...environment }));
+  const shell: Context = {
+    host,
+    findings,
+    environmentFiles: new Set(),
+    lookup: (variable) => variables.get(variable),
+  };
+  const base = withVariables(shell, folder, envFiles.map(absolute));
+  const paths = given.flatMap((path) => (isFolder(path) ? discover(base, path) : [path]));
+  const directory = dirname(paths[0] ?? first);
+  const unused = OVERRIDE_NAMES.map((each) => join(directory, each)).find((path) => host.kindOf(path) === 'file');
+  if (unused !== undefined && paths.length === 1)
+    findings.warn(startOf(unused), 'this override is not applied, because a file was named; name both, or their folder');
+
+  const roots = paths.map((path) => parseFile(host, path));
+  const declared = roots.map((root) => child(root, 'name')).findLast((field) => field !== undefined);
+  const typed = chosen || base.lookup('COMPOSE_PROJECT_NAME') || (declared && substitute(textOf(declared), base.lookup, declared.at, findings));
+  const name = normalName(typed ?? '') || normalName(basename(directory));
+  if (name === '') throw new FieldError(startOf(paths[0] ?? first), 'the folder gives the app no name; add `name:` to the file');
+  const context: Context = { ...base, lookup: (variable) => (variable === 'COMPOSE_PROJECT_NAME' ? name : base.lookup(variable)) };
+  const merged = loadFiles(context, roots, directory);
+  const enabled = profiles.length > 0 ? profiles : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
+  // References to what could not be read would only add misleading errors.
+  const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, directory, profiles: enabled });
+  return { model, directory, lookup: context.lookup, environmentFiles: context.environmentFiles };
+}
+
+function discover({ host, lookup }: Context, folder: string): readonly string[] {
+  const listed = lookup('COMPOSE_FILE');
+  if (listed) return listed.split(lookup('COMPOSE_PATH_SEPARATOR') ?? ':').map((path) => resolvePath(folder, path));
+  const find = (names: readonly string[]): string | undefined => names.map((name) => join(folder, name)).find((path) => host.kindOf(path) === 'file');
+  const [file, override] = [find(FILE_NAMES), find(OVERRIDE_NAMES)];
+  if (file === undefined) throw new FieldError(startOf(folder), 'this folder has no compose.yaml or docker-compose.yml; name the file');
+  return override === undefined ? [file] : [file, override];
+}
+
+function normalName(typed: string): string {
+  return typed
+    .toLowerCase()
+    .replace(/[^a-z0-9_-]/g, '')
+    .replace(/^[_-]+/, '');
+}
+
+/** The model as a Compose file, in which a dollar sign is written twice. */
+export function documentOf({ model }: Project): Readonly<Record<string, Json>> {
+  return JSON.parse(JSON.stringify(toJson(model)).replaceAll('$', () => '$$')) as Record<string, Json>;
+}

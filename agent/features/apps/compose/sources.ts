@@ -1,0 +1,113 @@
+/** Reads Compose files with their overrides, includes and extended services into one tree. */
+import { dirname, join } from 'node:path';
+import type { TextFile } from '#core/node/read-text-file.ts';
+import type { Position } from '#core/node/user-files/problem.ts';
+import { readDotenv } from './dotenv.ts';
+import { child, entriesOf, type Field, FieldError, type Findings, isMapping, itemsOf, mapEntries, textOf, toJson, withEntries } from './field.ts';
+import { interpolate, type Lookup } from './interpolation.ts';
+import { merge, settle } from './merge.ts';
+import { composeFile } from './schema.ts';
+import { parseFields } from './yaml-fields.ts';
+
+export const RESOURCES = ['networks', 'volumes', 'secrets', 'configs'] as const;
+
+/** The computer that the files are on. All paths are absolute. */
+export interface Host {
+  readonly home: string;
+  readonly read: (path: string) => TextFile;
+  readonly kindOf: (path: string) => 'missing' | 'file' | 'empty folder' | 'folder';
+}
+
+export interface Context {
+  readonly host: Host;
+  readonly findings: Findings;
+  readonly lookup: Lookup;
+  /** Collects the paths of the environment files that are read. */
+  readonly environmentFiles: Set<string>;
+}
+
+export const startOf = (file: string): Position => ({ file, line: 1, column: 1 });
+
+export function readText(host: Host, file: string, at: Position): string {
+  const source = host.read(file);
+  if (source.kind === 'problem') throw new FieldError(at, `cannot read ${file}: ${source.why}`);
+  return source.text;
+}
+
+/** Adds the variables of `files`, or else of the folder's `.env`, beneath those of the context. */
+export function withVariables(context: Context, directory: string, files: readonly string[]): Context {
+  const { host, findings, lookup } = context;
+  const variables = new Map<string, Field>();
+  const chosen = files.length > 0 ? files : [join(directory, '.env')].filter((file) => host.kindOf(file) === 'file');
+  for (const file of chosen) {
+    readDotenv(readText(host, file, startOf(file)), file, variables, lookup, findings);
+    context.environmentFiles.add(file);
+  }
+  return { ...context, lookup: (name) => lookup(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined) };
+}
+
+export function parseFile(host: Host, file: string, at = startOf(file)): Field {
+  const root = parseFields(readText(host, file, at), file);
+  if (!isMapping(root.value)) throw new FieldError(root.at, 'expected a Compose file, which has a `services:` section');
+  return root;
+}
+
+/** `chain` holds the files that include these. */
+export function loadFiles(context: Context, files: readonly Field[], directory: string, chain: readonly string[] = []): Field {
+  const trees = files.map((file) => {
+    const root = decode(context, file, directory);
+    const services = child(root, 'services');
+    const extended = services && mapEntries(services, (service, name) => extend(context, root, service, [`${root.at.file ?? ''} ${name}`]));
+    return include(context, withEntries(root, [['services', extended]]), chain);
+  });
+  return settle(trees.reduce((base, override) => merge(base, override, '')));
+}
+
+function decode({ host, findings, lookup }: Context, file: Field, directory: string): Field {
+  const root = interpolate(file, lookup, findings);
+  const scope = { directory, home: host.home, findings };
+  const known = composeFile(
+    mapEntries(root, (entry, key) => (key.startsWith('x-') ? undefined : entry)),
+    scope,
+    'the file',
+  );
+  return withEntries(
+    known,
+    entriesOf(root).filter(([key]) => key.startsWith('x-')),
+  );
+}
+
+function extend(context: Context, root: Field, service: Field, chain: readonly string[]): Field {
+  const reference = child(service, 'extends');
+  if (reference === undefined) return service;
+  const [name, file] = [textOf(child(reference, 'service')), textOf(child(reference, 'file'))];
+  const source = file === '' ? root : decode(context, parseFile(context.host, file, reference.at), dirname(file));
+  const [base, id] = [child(source, 'services', name), `${source.at.file ?? ''} ${name}`];
+  if (base === undefined) throw new FieldError(reference.at, `extends: there is no service '${name}' in ${file || 'this file'}`);
+  if (chain.includes(id)) throw new FieldError(reference.at, `extends: ${name} extends itself; remove one of the references`);
+  const merged = merge(extend(context, source, base, [...chain, id]), withEntries(service, [['extends', undefined]]), 'services/service');
+  return { ...merged, at: service.at };
+}
+
+function include(context: Context, root: Field, chain: readonly string[]): Field {
+  let included: Field = { at: root.at, value: new Map() };
+  for (const entry of itemsOf(child(root, 'include'))) {
+    const paths = itemsOf(child(entry, 'path')).map(textOf);
+    const visited = [...chain, root.at.file ?? ''];
+    if (paths[0] === undefined) throw new FieldError(entry.at, 'include: expected the path of a Compose file');
+    if (paths.some((file) => visited.includes(file))) throw new FieldError(entry.at, 'include: the file includes itself; remove this line');
+    const directory = textOf(child(entry, 'project_directory')) || dirname(paths[0]);
+    const inner = withVariables(context, directory, itemsOf(child(entry, 'env_file')).map(textOf));
+    const files = paths.map((file) => parseFile(context.host, file, entry.at));
+    const imported = mapEntries(loadFiles(inner, files, directory, visited), (section, key) => {
+      if (key === 'x-robonet') context.findings.error(section.at, 'x-robonet applies to the whole app; move it to the including file');
+      if (key !== 'services' && !RESOURCES.some((kind) => kind === key)) return undefined;
+      return mapEntries(section, (each, name) => {
+        const other = child(included, key, name);
+        return other !== undefined && JSON.stringify(toJson(other)) === JSON.stringify(toJson(each)) ? undefined : each;
+      });
+    });
+    included = merge(included, imported, '');
+  }
+  return merge(included, withEntries(root, [['include', undefined]]), '');
+}

@@ -1,0 +1,93 @@
+/** `robonet app up`, `update`, `rollback` and `restart`. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { confirm } from '#agent/features/approvals/run-operation.ts';
+import { pullImages } from '#agent/features/images/pull-progress.ts';
+import { contract, type ServiceSpec } from '#agent/features/services/contract.ts';
+import { awaitRollout, reportRollout, viewOf } from '#agent/features/services/rollout-progress.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { type Deployment, planApp, planChange } from './deployment.ts';
+import { errors } from './errors.ts';
+import { checkContainer, findApp } from './find-app.ts';
+import { deployable, optionsOf, readApp } from './load.ts';
+
+export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const app = deployable(readApp(optionsOf(invocation, context)), context);
+  const client = clientFor(invocation);
+  return carryOut(client, await planApp(client, app, { reason: invocation.text('reason'), pull: invocation.flag('pull') }, context), invocation, context);
+}
+
+export async function update(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const client = clientFor(invocation);
+  const app = await findApp(client, invocation.argument(0), context);
+  const unpinned = Object.fromEntries(Object.entries(app.spec.containers ?? {}).map(([name, container]) => [name, { ...container, pin: undefined }]));
+  const specOf = async (dryRun: boolean): Promise<ServiceSpec> => ({
+    ...app.spec,
+    containers: await pullImages(client, unpinned, context, { refresh: true, dryRun }),
+  });
+  return carryOut(client, await planChange(client, app, specOf, invocation.text('reason'), context), invocation, context);
+}
+
+export async function rollBack(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const client = clientFor(invocation);
+  const app = await findApp(client, invocation.argument(0), context);
+  const { previous, spec, name } = app;
+  if (previous === null)
+    throw new Fault(errors['RN-APP-002'], `${name} has no earlier healthy version`, { next: 'Correct the Compose file, and run `robonet app up`.' });
+  const deployment = await planChange(client, app, () => ({ ...previous, replicas: spec.replicas }), invocation.text('reason'), context);
+  return carryOut(client, deployment, invocation, context, true);
+}
+
+export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const client = clientFor(invocation);
+  const [app, container] = [await findApp(client, invocation.argument(0), context), invocation.argument(1)];
+  checkContainer(app, container);
+  if (container === undefined) {
+    const deployment = await planChange(client, app, () => ({ ...app.spec, generation: app.revision }), invocation.text('reason'), context);
+    return carryOut(client, deployment, invocation, context);
+  }
+  if (invocation.flag('dryRun')) return sayWould(context, `restart the container ${container} of ${app.name}`);
+  await client.call('services.restart-container', { name: app.name, container }, { signal: context.signal, timeoutMs: 0 });
+  context.output.document('app-status', await viewOf(client, app.name, context));
+  context.output.line(`Restarted ${container} of ${app.name}.`);
+  return undefined;
+}
+
+async function carryOut(
+  client: AgentClient,
+  deployment: Deployment,
+  invocation: Invocation,
+  context: VerbContext,
+  isRollback = false,
+): Promise<number | undefined> {
+  const { output, signal } = context;
+  const { name, changes, privileges } = deployment;
+  output.line(...changes);
+  if (invocation.flag('dryRun')) {
+    const what =
+      changes.length === 0 && privileges === null
+        ? `leave ${name} unchanged`
+        : `deploy ${name}${privileges === null ? '' : ` after approval of ${privileges}`}`;
+    output.line(printable(`would ${what}`));
+    output.document('dry-run', { would: [what, ...changes] });
+    return undefined;
+  }
+  if (changes.length === 0) output.line(`${name} is up to date.`);
+  if (privileges !== null) {
+    output.note(printable(`About to run ${name} with ${privileges}.`));
+    if (!invocation.flag('yes')) await confirm(signal);
+  }
+  const version = await deployment.submit();
+  const isDetached = invocation.flag('detach');
+  const view = await (isDetached ? viewOf(client, name, context) : awaitRollout(client, name, version, context, isRollback)).catch((error: unknown) => {
+    if (!isFault(error) || error.code !== 'RN-SERVICE-003') throw error;
+    const next = `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`, or run \`robonet app rollback ${name}\` or \`robonet app down ${name}\`.`;
+    throw new Fault(contract.errors['RN-SERVICE-003'], error.message, { next });
+  });
+  output.document('app-status', view);
+  return reportRollout(view, version, context, isDetached && changes.length > 0);
+}

@@ -1,0 +1,21 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-APP-001': {
+    title: 'the Compose file cannot be deployed',
+    why: 'It is not valid, needs something that roboNet does not offer, or exceeds a limit.',
+    effect: 'The app was not changed.',
+    next: 'Correct the file, and check it with `robonet app config`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+  'RN-APP-002': {
+    title: 'the app or container does not exist',
+    why: 'No app or container has this name, or the app was taken down.',
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet app list`.',
+    retry: 'never',
+    exit: EXIT.badInput,
+  },
+});

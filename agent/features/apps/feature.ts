@@ -1,0 +1,12 @@
+/** Compose files as services. It runs only in the command line. */
+import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
+
+export const apps: Feature = {
+  name: 'apps',
+  requires: ['approvals', 'secrets', 'images', 'volumes', 'services'],
+  exports: ['deployment.ts', 'load.ts'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+};
