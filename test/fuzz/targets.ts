@@ -4,6 +4,7 @@ import { admissionTargets } from './targets/admission.ts';
 import { approvalTargets } from './targets/approvals.ts';
 import { audioTargets } from './targets/audio.ts';
 import { channelTargets } from './targets/channel.ts';
+import { composeTargets } from './targets/compose.ts';
 import { federationTargets } from './targets/federation.ts';
 import { historyTargets } from './targets/history.ts';
 import { membershipTargets } from './targets/membership.ts';
@@ -38,6 +39,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...storageTargets,
   ...networkTextTargets,
   ...objectTargets,
+  ...composeTargets,
   ...poolTargets,
   ...audioTargets,
   ...sentenceTargets,

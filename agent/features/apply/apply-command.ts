@@ -1,10 +1,12 @@
-/** Checks the whole file and shows the difference, then applies the settings, the services and the removals, in this order. */
+/** Checks the whole file and shows the difference, then applies the settings, the services, the apps and the removals, in this order. */
 import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { confirm } from '#agent/features/approvals/run-operation.ts';
+import { planApp } from '#agent/features/apps/deployment.ts';
+import { deployable, readApp } from '#agent/features/apps/load.ts';
 import { invalid, loadCatalog } from '#agent/features/config/catalog.ts';
 import { previewChange, resultLines, submitChange } from '#agent/features/config/submit-change.ts';
 import type { Applied, ServiceSpec } from '#agent/features/services/contract.ts';
@@ -41,12 +43,15 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
   const { output, signal } = context;
   const path = invocation.argument(0) ?? '';
   const file = await load(path, features);
+  const apps = [...file.apps].map(([name, { file: files, profiles, env_file: envFiles }]) =>
+    deployable(readApp({ workingDirectory: resolve(dirname(path)), files, environment: context.env, name, profiles, envFiles }), context),
+  );
   const client = clientFor(invocation);
   const prune = invocation.flag('prune');
   const settings = await previewChange(invocation, context, { edits: file.edits, prune });
   const changesSettings = settings.version !== undefined;
   const running = await client.call('services.list', {}, { signal });
-  const removed = prune ? running.filter(({ name }) => !file.services.has(name)) : [];
+  const removed = prune ? running.filter(({ name }) => !file.services.has(name) && !file.apps.has(name)) : [];
   const removals = removed.map(({ name }) => name);
   const deployments = [];
   const unchanged: string[] = [];
@@ -62,9 +67,18 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
     if (change === 'unchanged') unchanged.push(name);
     else deployments.push({ request, change, diff, displaced });
   }
+  const appDeployments = [];
+  for (const app of apps) {
+    const deployment = await planApp(client, app, { reason: invocation.text('reason') }, context);
+    if (deployment.changes.length === 0 && deployment.privileges === null) unchanged.push(app.name);
+    else appDeployments.push(deployment);
+  }
   const changes = [
     ...settings.lines,
     ...deployments.flatMap(({ request, diff }) => diff.map((line) => printable(`service ${request.name}: ${line}`))),
+    ...appDeployments.flatMap(({ name, changes: lines, privileges }) =>
+      [...lines, ...(privileges === null ? [] : [printable(`approve ${privileges}`)])].map((line) => `app ${name}: ${line}`),
+    ),
     ...removals.map((name) => `service ${name}: stop and remove`),
   ];
   if (invocation.flag('dryRun')) return sayWould(context, ...(changes.length === 0 ? ['change nothing'] : changes.map((line) => `apply ${line}`)));
@@ -85,6 +99,10 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
     await approved(client, { request: approval, value: null }, context);
     exit = Math.max(exit, reportRollout(await awaitRollout(client, request.name, version, context), version, context));
   }
+  for (const { name, submit } of appDeployments) {
+    const version = await submit();
+    exit = Math.max(exit, reportRollout(await awaitRollout(client, name, version, context), version, context));
+  }
   for (const name of unchanged) {
     const view = await viewOf(client, name, context);
     if (view.state === 'degraded') exit = Math.max(exit, reportRollout(view, view.version, context));
@@ -93,7 +111,11 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
   output.document('apply', {
     changes,
     configVersion: settings.version ?? null,
-    services: [...deployments.map(({ request, change }) => ({ name: request.name, change })), ...removals.map((name) => ({ name, change: 'removed' }))],
+    services: [
+      ...deployments.map(({ request, change }) => ({ name: request.name, change })),
+      ...appDeployments.map(({ name }) => ({ name, change: running.some((each) => each.name === name) ? 'updated' : 'created' })),
+      ...removals.map((name) => ({ name, change: 'removed' })),
+    ],
   });
   return exit;
 }
@@ -103,7 +125,10 @@ async function load(path: string, features: readonly Feature[]): Promise<MeshFil
   if (source.kind === 'problem') throw invalid(`cannot read ${path}: ${source.why}`, 'Check the path.');
   const file = readMeshFile(source.text, await loadCatalog(features));
   if ('problems' in file) throw new Fault(errors['RN-CONFIG-001'], formatProblems(path, file.problems), { next: 'Correct the file and apply it again.' });
-  if (file.edits.length + file.services.size === 0) throw invalid(`${path} has no settings or services`, 'See `robonet apply --help` for its sections.');
+  const twice = [...file.apps.keys()].find((name) => file.services.has(name));
+  if (twice !== undefined) throw invalid(`${twice} is both a service and an app in ${path}`, 'Rename one of them.');
+  if (file.edits.length + file.services.size + file.apps.size === 0)
+    throw invalid(`${path} has no settings or services`, 'See `robonet apply --help` for its sections.');
   return file;
 }
 

@@ -8,10 +8,10 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 const command = (features: readonly Feature[]): VerbSpec => ({
   name: 'apply',
   summary: 'show the difference to a file of settings and services, and apply it',
-  description: 'The file has the sections settings, labels, nodes and services. What it does not mention stays as it is, unless you add --prune.',
+  description: 'The file has the sections settings, labels, nodes, services and apps. What it does not mention stays as it is, unless you add --prune.',
   arguments: [{ form: '<file>', text: 'a YAML file, or - for standard input' }],
   options: [
-    { flags: '--prune', text: 'also unset settings and labels, and stop services, that are not in the file' },
+    { flags: '--prune', text: 'also unset settings and labels, and stop services and apps, that are not in the file' },
     { flags: '--yes', text: 'do not ask for confirmation' },
     ...rolloutOptions,
     reasonOption,
@@ -33,7 +33,7 @@ const command = (features: readonly Feature[]): VerbSpec => ({
 
 export const apply: Feature = {
   name: 'apply',
-  requires: ['approvals', 'config', 'images', 'services'],
+  requires: ['approvals', 'config', 'images', 'services', 'apps'],
   commands: (features) => [{ topic: 'Data and configuration', commands: [command(features)] }],
   documents: () => import('./documents.ts'),
 };

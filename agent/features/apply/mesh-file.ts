@@ -16,6 +16,7 @@ import { parseBytes } from '#core/terminal/size.ts';
 type Edit = ChangeRequest['edits'][number];
 
 export interface MeshFile {
+  readonly apps: ReadonlyMap<string, z.infer<typeof app>>;
   readonly edits: readonly Edit[];
   readonly services: ReadonlyMap<string, { readonly spec: ServiceSpec; readonly envFiles: readonly string[] }>;
 }
@@ -95,6 +96,13 @@ const service = z
     },
   );
 
+const paths = z.array(z.string().min(1));
+const app = z.strictObject({
+  file: paths.min(1).describe('Compose files or their folder, relative to this file'),
+  profiles: z.array(z.string()).default([]),
+  env_file: paths.default([]).describe('instead of .env'),
+});
+
 export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFile | { readonly problems: readonly FileProblem[] } {
   const layer = (...without: readonly string[]): z.ZodType => layerSchema(catalog.filter(({ name }) => !without.includes(name)));
   const schema = z.strictObject({
@@ -105,6 +113,7 @@ export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFil
       .describe('settings under labels such as `room=attic:`'),
     nodes: z.record(z.string(), layer('name')).optional().describe('settings under node names'),
     services: z.record(serviceName, service).optional().describe('services under names of lowercase letters, digits and dashes'),
+    apps: z.record(serviceName, app).optional().describe('Compose files or their folders, under names of lowercase letters, digits and dashes'),
   });
   // Settings are stored as typed, without the schema's defaults.
   let typed: unknown;
@@ -117,6 +126,7 @@ export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFil
       ...entriesOf(labels).flatMap(([label, values]) => editsOf(values).map((edit) => ({ ...edit, label }))),
       ...entriesOf(nodes).flatMap(([node, values]) => editsOf(values).map((edit) => ({ ...edit, node }))),
     ],
+    apps: new Map(Object.entries(reading.settings.apps ?? {})),
     services: new Map(Object.entries(reading.settings.services ?? {})),
   };
 

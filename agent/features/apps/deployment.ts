@@ -7,7 +7,7 @@ import type { ServiceSpec, ServiceView } from '#agent/features/services/contract
 import { archiveOf, withProgress } from '#agent/features/volumes/archive-command.ts';
 import { REPLICATION_SKILL } from '#agent/features/volumes/support.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
-import { containerGrants, type ContainerMount, type Containers, isBoundToNode } from '#agent/platform/workloads/container-spec.ts';
+import { containerGrants, type ContainerMount, type Containers, isBoundToNode } from '#agent/platform/container-spec.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -29,7 +29,7 @@ export interface Deployment {
   /** What the user must confirm and the mesh approve; null if nothing. */
   readonly privileges: string | null;
   /** Returns the version to wait for. */
-  submit(): Promise<string>;
+  readonly submit: () => Promise<string>;
 }
 
 interface Options {

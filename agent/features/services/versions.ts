@@ -32,7 +32,9 @@ export function withdraws(next: ServiceSpec, earlier: ServiceSpec): boolean {
 }
 
 function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly string[] {
-  return Object.entries({ ...grant, container: containerGrants(containers), secret: Object.values(secrets) }).flatMap(([kind, values]) =>
+  // An app's private values get a new secret whenever they change. The old version must stay approved, to return if the new one fails.
+  const secret = Object.values(secrets).map((name) => name.replace(/^(app\.[a-z\d-]+)\.[\da-f]{12}$/, '$1.*'));
+  return Object.entries({ ...grant, container: containerGrants(containers), secret }).flatMap(([kind, values]) =>
     [values ?? []].flat().map((value) => `${kind} ${value}`),
   );
 }

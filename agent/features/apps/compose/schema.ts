@@ -1,7 +1,29 @@
 /** Every key of the Compose specification, with its form in the model. */
 import { child, derived, entriesOf, type Field, FieldError, isList, isMapping, itemsOf, type Json, textOf, withDefaults, withEntries } from './field.ts';
-import { all, anything, bytes, decimal, dictionary, duration, flag, type Form, integer, kept, list, named, nullable } from './forms.ts';
-import { oneOf, oneOrMore, pairs, path, record, short, text, texts, then } from './forms.ts';
+import {
+  all,
+  anything,
+  bytes,
+  decimal,
+  dictionary,
+  duration,
+  flag,
+  type Form,
+  integer,
+  kept,
+  list,
+  named,
+  nullable,
+  oneOf,
+  oneOrMore,
+  pairs,
+  path,
+  record,
+  short,
+  text,
+  texts,
+  then,
+} from './forms.ts';
 import { cleanPath, expandDevice, expandMount, expandPorts, splitCommand } from './short-forms.ts';
 
 const defaults = (form: Form, values: Readonly<Record<string, Json>>): Form => then(form, (field) => withDefaults(field, values));

@@ -1,6 +1,6 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/services/contract.ts';
-import { containerName, type Containers } from '#agent/platform/workloads/container-spec.ts';
+import { containerName, type Containers } from '#agent/platform/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, textOf } from '../compose/field.ts';
 import type { Project } from '../compose/project.ts';
 import { type Host, RESOURCES } from '../compose/sources.ts';
