@@ -53,7 +53,7 @@ export function kept(form: Form): Form {
   return (...given) => ({ ...form(...given), isOptional: false });
 }
 
-export function then(form: Form, next: Form): Form {
+export function pipe(form: Form, next: Form): Form {
   return (field, scope, key) => next(form(field, scope, key), scope, key);
 }
 

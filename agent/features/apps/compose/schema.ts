@@ -22,17 +22,17 @@ import {
   short,
   text,
   texts,
-  then,
+  pipe,
 } from './forms.ts';
 import { cleanPath, expandDevice, expandMount, expandPorts, splitCommand } from './short-forms.ts';
 
-const defaults = (form: Form, values: Readonly<Record<string, Json>>): Form => then(form, (field) => withDefaults(field, values));
+const defaults = (form: Form, values: Readonly<Record<string, Json>>): Form => pipe(form, (field) => withDefaults(field, values));
 const under = (key: string, long: Form): Form => short((field) => ({ [key]: textOf(field) }), long);
 const labels = pairs('');
 const command = kept(nullable(short((field, { findings }) => splitCommand(field, findings), texts)));
 
 const longPort = defaults(record({ ...all(text, 'name mode host_ip published protocol app_protocol'), target: integer }), { mode: 'ingress', protocol: 'tcp' });
-const ports = then(list(short(expandPorts, anything)), (field, scope, key) =>
+const ports = pipe(list(short(expandPorts, anything)), (field, scope, key) =>
   list(longPort)({ ...field, value: itemsOf(field).flatMap((item) => (isList(item.value) ? item.value : [item])) }, scope, key),
 );
 
@@ -40,14 +40,14 @@ const longMount = record({
   type: oneOf('bind', 'volume', 'tmpfs', 'image', 'npipe', 'cluster'),
   ...all(text, 'source target consistency'),
   read_only: flag,
-  bind: then(record({ ...all(text, 'selinux propagation recursive'), create_host_path: kept(flag) }), (field) =>
+  bind: pipe(record({ ...all(text, 'selinux propagation recursive'), create_host_path: kept(flag) }), (field) =>
     child(field, 'create_host_path')?.value === true ? withEntries(field, [['create_host_path', undefined]]) : field,
   ),
   volume: record({ labels, nocopy: flag, subpath: text }),
   tmpfs: record({ size: bytes, mode: integer }),
   image: record({ subpath: text }),
 });
-const mount = then(
+const mount = pipe(
   short((field, { findings }) => expandMount(field, findings), longMount),
   (field, scope) => {
     const [type, source, target] = ['type', 'source', 'target'].map((key) => child(field, key));
@@ -87,7 +87,7 @@ const ulimits = dictionary((field, scope, key) => {
   return limit.value === 0 ? derived(field, {}) : limit;
 });
 
-const deviceRequest = then(
+const deviceRequest = pipe(
   record({ ...all(texts, 'capabilities device_ids'), driver: text, options: labels, count: short((field) => textOf(field).replace(/^all$/i, '-1'), integer) }),
   (field) => (child(field, 'device_ids') === undefined ? withDefaults(field, { count: -1 }) : field),
 );
@@ -95,7 +95,7 @@ const resource = record({ cpus: decimal, memory: bytes, pids: integer, devices: 
 const updateConfig = record({
   parallelism: kept(integer),
   ...all(
-    then(duration, (field) => (field.value === '0s' ? derived(field, '') : field)),
+    pipe(duration, (field) => (field.value === '0s' ? derived(field, '') : field)),
     'delay monitor',
   ),
   ...all(text, 'failure_action order'),
@@ -114,7 +114,7 @@ const deploy = record({
 const buildContext: Form = (field, scope, key) => (/^(?:\w[\w+-]*:\/\/|git@|github\.com\/|service:)/.test(textOf(field)) ? field : path(field, scope, key));
 const build = record({
   context: buildContext,
-  additional_contexts: then(labels, dictionary(buildContext)),
+  additional_contexts: pipe(labels, dictionary(buildContext)),
   ...all(text, 'dockerfile dockerfile_inline network target isolation provenance sbom'),
   ...all(texts, 'cache_from cache_to tags platforms entitlements no_cache_filter'),
   ...all(flag, 'no_cache pull privileged'),
@@ -152,7 +152,7 @@ const service = record({
   blkio_config: record({ weight: integer, weight_device: anything, ...all(throttles, 'device_read_bps device_read_iops device_write_bps device_write_iops') }),
   build: under('context', build),
   configs: list(fileReference),
-  secrets: list(then(fileReference, (field) => withDefaults(field, { target: `/run/secrets/${textOf(child(field, 'source'))}` }))),
+  secrets: list(pipe(fileReference, (field) => withDefaults(field, { target: `/run/secrets/${textOf(child(field, 'source'))}` }))),
   depends_on: named(
     defaults(record({ condition: oneOf('service_started', 'service_healthy', 'service_completed_successfully'), restart: flag, required: kept(flag) }), {
       condition: 'service_started',
@@ -161,7 +161,7 @@ const service = record({
   ),
   deploy,
   devices: list(short(expandDevice, record(all(text, 'source target permissions')))),
-  dns: then(oneOrMore(text), (field) => ({ ...field, value: itemsOf(field).filter(({ value }) => value !== '') })),
+  dns: pipe(oneOrMore(text), (field) => ({ ...field, value: itemsOf(field).filter(({ value }) => value !== '') })),
   env_file: oneOrMore(under('path', record({ path, required: flag, format: oneOf('raw') }))),
   environment: pairs(null),
   extends: under('service', record({ service: text, file: path })),
@@ -226,7 +226,7 @@ export const composeFile = record({
     ...all(kept(flag), 'enable_ipv4 enable_ipv6'),
     ipam: record({ driver: text, config: list(pool), options: labels }),
   }),
-  volumes: then(shared({}), dictionary(localBind)),
+  volumes: pipe(shared({}), dictionary(localBind)),
   secrets: shared(fileObject),
   configs: shared(fileObject),
   models: anything,
