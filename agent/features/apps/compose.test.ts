@@ -107,7 +107,7 @@ describe('the model, as docker-compose 5.5 prints it', () => {
 describe('the app', () => {
   test('keeps values from .env, env_file and secrets out of its definition', () => {
     const { app } = read({
-      'compose.yaml': `${web('env_file: a.env', 'environment: {URL: "db://${PASSWORD}", PLAIN: p}', 'command: run $PASSWORD', 'secrets: [key]', 'volumes: [./.env:/app/.env:ro]')}secrets:\n  key: {file: key.txt}\n`,
+      'compose.yaml': `${web('env_file: a.env', 'environment: {URL: "db://${PASSWORD}", PLAIN: p}', 'command: [run, $PASSWORD]', 'secrets: [key]', 'volumes: [./.env:/app/.env:ro]')}secrets:\n  key: {file: key.txt}\n`,
       '.env': 'PASSWORD=hunter1',
       'a.env': 'TOKEN=hunter2',
       'key.txt': 'hunter3',
@@ -139,7 +139,7 @@ describe('the app', () => {
       `${web(...lines)}  db: {image: db, container_name: pg, healthcheck: {test: ready}}\nx-robonet: {on: pi, needs: [ram>=2G]}\n`,
     ).app;
     expect(name).toBe('my-shop');
-    expect(spec).toMatchObject({ on: ['pi'], needs: 'ram>=2G' });
+    expect(spec).toMatchObject({ on: ['pi'], needs: 'ram>=2G', publish: {} });
     expect(spec.containers).toEqual({
       web: {
         image: 'web',
@@ -231,7 +231,9 @@ describe('any file', () => {
         const { model, app, errors } = read(stringify({ services: { web: { image: 'web', ...service } } }));
         expect(app === undefined).toBe(errors.length > 0);
         for (const error of errors) expect(error).toMatch(/:\d+: \S/);
-        if (app !== undefined && !JSON.stringify(service).includes('$$')) expect(read(JSON.stringify(model)).model).toEqual(model);
+        // Compose gives an empty network_mode no network, and then leaves it out of the model.
+        if (app !== undefined && service.network_mode !== '' && !JSON.stringify(service).includes('$$'))
+          expect(read(JSON.stringify(model)).model).toEqual(model);
       }),
       { ...seed, numRuns: 1_000 },
     );

@@ -1,7 +1,7 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/services/contract.ts';
-import { containerName, type Containers } from '#agent/platform/container-spec.ts';
-import { child, entriesOf, type Field, type Findings, textOf } from '../compose/field.ts';
+import { containerName, type Containers, publishedPorts } from '#agent/platform/container-spec.ts';
+import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../compose/field.ts';
 import type { Project } from '../compose/project.ts';
 import { type Host, RESOURCES } from '../compose/sources.ts';
 import { containerOf } from './container.ts';
@@ -58,6 +58,7 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
   const { on, needs, replicas, startPeriodMs } = settings;
   const given = {
     containers,
+    publish: publishOf(child(settings.field, 'publish'), containers),
     on,
     needs,
     replicas,
@@ -73,6 +74,14 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
 
 /** A project's name may have underscores, and a host name may not. */
 export const appName = (project: string): string => project.toLowerCase().replaceAll('_', '-');
+
+/** An app with a port that the LAN can reach gets its name, unless `publish` is false. */
+function publishOf(given: Field | undefined, containers: Containers): unknown {
+  if (given !== undefined && given.value !== true) return given.value === false ? undefined : toJson(given);
+  const reachable = publishedPorts(containers).filter(({ address = '' }) => !/^(?:127\.|::1$)/.test(address));
+  if (reachable.length === 0) return given && { http: false };
+  return reachable.some(({ protocol }) => protocol === 'tcp') ? {} : { http: false };
+}
 
 function runs(draft: Draft, service: Field): boolean {
   const [count] = [draft.take(service, 'scale'), draft.take(service, 'deploy', 'replicas')].filter((field) => field !== undefined);

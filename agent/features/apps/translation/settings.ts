@@ -1,6 +1,6 @@
 /** The `x-robonet` section, which Docker ignores. */
 import { child, entriesOf, type Field, type Findings, itemsOf, textOf } from '../compose/field.ts';
-import { dictionary, duration, flag, integer, oneOrMore, record, text } from '../compose/forms.ts';
+import { anything, dictionary, duration, flag, integer, oneOrMore, record, text } from '../compose/forms.ts';
 import { nanosecondsOf } from '../compose/short-forms.ts';
 
 const form = record({
@@ -9,6 +9,7 @@ const form = record({
   replicas: integer,
   start_period: duration,
   copies: integer,
+  publish: anything,
   volumes: dictionary(record({ copies: integer, empty: flag })),
 });
 
