@@ -68,7 +68,7 @@ export async function exec(invocation: Invocation, context: VerbContext): Promis
   if (command.length === 0) throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
   const hasInput = invocation.flag('interactive');
   const input = { name: app.name, container, command, node: invocation.text('on'), input: hasInput ? undefined : '' };
-  for await (const item of client.stream('services.exec', input, { signal, body: hasInput ? process.stdin : undefined })) {
+  for await (const item of client.stream('services.exec', input, { signal, ...(hasInput && { body: process.stdin }) })) {
     output.document('app-exec', item);
     if ('code' in item) return item.code;
     output.passOn(item.stream, Buffer.from(item.data, 'base64'));

@@ -38,7 +38,14 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
   const { previous, spec, name } = app;
   if (previous === null)
     throw new Fault(errors['RN-APP-002'], `${name} has no earlier healthy version`, { next: 'Correct the Compose file, and run `robonet app up`.' });
-  const deployment = await planChange(client, app, () => ({ ...previous, replicas: spec.replicas }), invocation.text('reason'), context);
+  // As for any service, a rollback gives up neither its name nor a volume.
+  const wanted = {
+    ...previous,
+    replicas: spec.replicas,
+    publish: spec.publish,
+    volumes: spec.volumes ? { ...previous.volumes, ...spec.volumes } : previous.volumes,
+  };
+  const deployment = await planChange(client, app, () => wanted, invocation.text('reason'), context);
   return carryOut(client, deployment, invocation, context, true);
 }
 

@@ -10,11 +10,11 @@ export interface Field {
   readonly at: Position;
   /** A number, date or extra host as it was typed, and as Compose turns it into text. */
   readonly spelling?: { readonly typed: string; readonly text: string };
-  readonly tag?: 'reset' | 'override';
+  readonly tag?: 'reset' | 'override' | undefined;
   /** It comes from a variable or an environment file. */
-  readonly isPrivate?: boolean;
+  readonly isPrivate?: boolean | undefined;
   /** A path that was given relative to the Compose file. */
-  readonly isRelative?: boolean;
+  readonly isRelative?: boolean | undefined;
   /** The model leaves it out when it is empty, zero or false. */
   readonly isOptional?: boolean;
 }

@@ -13,7 +13,7 @@ export interface ProjectOptions {
   /** Later files override earlier ones. A folder stands for its Compose file and override file; none, for the working directory. */
   readonly files: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly name?: string;
+  readonly name?: string | undefined;
   readonly profiles?: readonly string[];
   readonly envFiles?: readonly string[];
 }
