@@ -157,7 +157,7 @@ describe('authority', { timeout: 120_000 }, () => {
     expect(await mesh.agents[1].robonet(['alerts', 'apply', path])).toMatchObject({ code: 0 });
     await keyless(0).call('alerts.notify', { source: 'test', summary: 'again', severity: 'critical' });
     await eventually(() => expect(webhook.requests[0].headers.authorization).toBe('Bearer db-password-4711'));
-    await webhook.close();
+    webhook.close();
   });
 
   it('masks a replaced secret after a restart, and lists it when its node leaves', async () => {

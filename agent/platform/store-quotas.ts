@@ -39,6 +39,7 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   s3: { reservedBytes: 32 * KIB },
   forge: { reservedBytes: 32 * KIB },
   drills: { reservedBytes: 32 * KIB },
+  backups: { reservedBytes: 16 * KIB },
   metrics: { reservedBytes: 16 * KIB },
 };
 

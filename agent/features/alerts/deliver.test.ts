@@ -86,9 +86,11 @@ test.each(['smtp', 'smtps'])('an e-mail over %s is sent after a login, unless th
     allowInsecureAuth: true,
     disableReverseLookup: true,
     onAuth: ({ username, password }, _, done) => done(password === '12:TOKEN' ? null : new Error('wrong'), { user: username }),
-    onData: async (stream, { user, envelope }, done) => {
-      mails.push({ user, to: envelope.rcptTo.map(({ address }) => address), raw: await text(stream) });
-      done();
+    onData: (stream, { user, envelope }, done) => {
+      void text(stream).then((raw) => {
+        mails.push({ user, to: envelope.rcptTo.map(({ address }) => address), raw });
+        done();
+      });
     },
   }).on('error', () => undefined);
   const receiver = receiverOf(`{email: "a@x.test, b@x.test", server: "${protocol}://me@x.test@127.0.0.1:${await listening(server)}", secret: s}`);

@@ -34,11 +34,11 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       formatBytes(bytes),
       missing === 0 ? state : `${missing} not copied`,
     ]);
-    return void table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
+    return table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
   }
   const [backups, now] = [await clientFor(invocation).call('backups.list', {}), Date.now()];
   output.document('store-backups', { backups });
-  if (backups.length === 0) return void output.note('no backup is known; make one with `robonet store backup FOLDER`');
+  if (backups.length === 0) return output.note('no backup is known; make one with `robonet store backup FOLDER`');
   const rows = backups.map((backup) => [
     backup.host,
     backup.path,

@@ -61,7 +61,7 @@ export class Library {
     return this.#pinOf(digest, await this.#variantsFor(image, digest, (...which) => client.document(...which)));
   }
 
-  async *pull(image: string, refresh: boolean, signal: AbortSignal): AsyncGenerator<PullProgress> {
+  async *pull(image: string, refresh: boolean, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {
     const known = this.find(image);
     if (known !== undefined && (!refresh || known.value.isPushed)) {
       // A task can use a stored image without a quorum.

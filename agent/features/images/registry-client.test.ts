@@ -8,7 +8,7 @@ import { RegistryClient } from './registry-client.ts';
 async function serve(handle) {
   const server = createServer(handle).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return `127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 

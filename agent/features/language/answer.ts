@@ -36,7 +36,7 @@ export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, pro
 
 /** A question about the health of all nodes is also answered with the problems that are on no node. */
 function meshClauses(stage: Graph, problems: readonly ListedProblem[]): readonly string[] {
-  const texts = problems.filter(({ nodes = [], severity }) => nodes.length === 0 && severity !== 'notice').map(({ text }) => text);
+  const texts = problems.filter(({ nodes, severity }) => nodes.length === 0 && severity !== 'notice').map(({ text }) => text);
   if (texts.length === 0 || stepOf(stage, 'scatter')?.questions.includes('health') !== true || (stepOf(stage, 'query')?.on.length ?? 0) > 0) return [];
   return [`the mesh has ${counted(texts.length, 'problem')}: ${listOf(texts, 3)}`];
 }

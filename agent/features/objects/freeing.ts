@@ -50,7 +50,7 @@ export class Freeing {
   onOwnPurge(id: string): void {
     if (!this.isAutomatic) return;
     this.#ownPurges.add(id);
-    this.#timer ??= setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
+    if (this.#timer === undefined) this.#timer = setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
   }
 
   async #freeOwnPurges(): Promise<void> {

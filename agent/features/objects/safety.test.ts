@@ -71,7 +71,7 @@ test('status accounts for old versions, purged versions and uploads, and each is
     ['--uploads', [5_000, 7_000, 0]],
     ['--old-versions', [0, 7_000, 0]],
     ['--purged', [0, 0, 0]],
-  ]) {
+  ] as const) {
     expect((await store(a, 'prune', flag, 'docs')).code).toBe(0);
     await eventually(async () => expect(await sizes()).toEqual([56_000, ...left]));
   }

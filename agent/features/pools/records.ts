@@ -39,7 +39,7 @@ export function digestOf(pool: string, { grantToken, command, jsonLines, env, fi
     grantToken,
     command,
     jsonLines,
-    Object.entries(env).sort(),
+    Object.entries(env).sort(([a], [b]) => (a < b ? -1 : 1)),
     files.map(({ name, base64, isExecutable }) => [name, base64, isExecutable]),
   ];
   return createHash('sha256').update(JSON.stringify(covered)).digest('hex');

@@ -54,7 +54,7 @@ function headline(status: StatusAnswer): string {
 }
 
 /** An older agent sends no `unchecked`. */
-function problemLines({ problems, unchecked = [], nodes }: StatusAnswer, output: Output): readonly string[] {
+function problemLines({ problems, unchecked = [], nodes }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>, output: Output): readonly string[] {
   const paint = output.palette;
   const unknown = uncheckedText(unchecked);
   if (problems.length === 0 && unknown === null) return [paint.good('no problems')];

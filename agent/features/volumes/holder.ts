@@ -168,8 +168,8 @@ export class Holder {
 
   /** A replicated volume is read from a new snapshot. */
   async *pack(name: string): AsyncGenerator<Uint8Array> {
-    if (this.#set.record.volumes[name] === 'local') return yield* packFolder(pathOf(this.#set, name, 'local'));
-    yield* this.packSnapshot(name, await this.#set.disk.run(() => this.#snapshot()));
+    if (this.#set.record.volumes[name] === 'local') yield* packFolder(pathOf(this.#set, name, 'local'));
+    else yield* this.packSnapshot(name, await this.#set.disk.run(() => this.#snapshot()));
   }
 
   async *packSnapshot(name: string, snapshot: string): AsyncGenerator<Uint8Array> {

@@ -22,6 +22,10 @@ export async function executePlan(plan: Graph, performer: PlanPerformer): Promis
     setTimer: () => () => undefined,
     save: () => Promise.resolve(),
     saveLater: () => undefined,
+    forget: () => undefined,
+    // A plan has no fan-out and passes on only lists of nodes.
+    store: () => Promise.reject(new Error('a plan stores no values')),
+    load: () => Promise.reject(new Error('a plan stores no values')),
     stop: () => Promise.resolve(undefined),
     perform: async ({ step }) => {
       const { stage = [], act } = sources.get(step) ?? {};

@@ -107,11 +107,13 @@ describe.each(['/bin/sh', '/bin/bash'])('values under %s', (shell) => {
   const noise = ['', ": $((1 << 2)) 'a\"b' \\' a#b", "# don't", ': <<"X"\n`\'$(\nX', 'f() { (: ")"); }', ': "${#PATH} $$ \\""'];
 
   it('arrive whole in every context', () => {
-    const value = fc.string({ unit: fc.constantFrom(...'a é\n\t\'"`\\$*?#;&|(){}[]<>!~-'), maxLength: 12 });
+    const value = fc.string({ unit: fc.constantFrom(...'a é\n\t\'"`\\$*?#;&|(){}[]<>!~-'.split('')), maxLength: 12 });
     const parts = fc.tuple(fc.constantFrom(...noise), fc.shuffledSubarray(forms, { minLength: forms.length }), value);
     const arrives = ([between, chosen, item]) => expect(output(chosen.join(`\n${between}\n`), item)).toBe(`<${item}>`.repeat(forms.length));
     fc.assert(
-      fc.property(parts, (drawn) => void arrives(drawn)),
+      fc.property(parts, (drawn) => {
+        arrives(drawn);
+      }),
       { seed: 1, numRuns: 25, endOnFailure: true },
     );
   });

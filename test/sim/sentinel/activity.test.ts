@@ -74,7 +74,7 @@ test('repeated refusals climb the ladder only if they occur on several nodes', (
 
 test.each([
   ['lost its records', () => 'lost'],
-  ['was upgraded', ({ activity: _, ...record }) => ({ 1: record })],
+  ['was upgraded', (record) => ({ 1: Object.fromEntries(Object.entries(record).filter(([key]) => key !== 'activity')) })],
 ])('a node that %s takes no activity for new', (_, savedFrom) => {
   const { mesh, peers } = started(2).observers[0];
   const notices = [];

@@ -18,7 +18,7 @@ export function parseManifest(bytes: Uint8Array): Manifest {
     const value: unknown = mistakes.length > 0 ? undefined : document.toJS({ maxAliasCount: 10, reviver: withDefaults });
     const plain = manifestSchema.safeParse(value);
     if (plain.success) return consistent(plain.data);
-    const reading = readSettings(text, manifestSchema, { prepare: (typed) => JSON.parse(JSON.stringify(typed ?? {}), withDefaults) });
+    const reading = readSettings(text, manifestSchema, { prepare: (typed): unknown => JSON.parse(JSON.stringify(typed ?? {}), withDefaults) });
     if (reading.kind === 'settings') return consistent(reading.settings);
     const [first] = reading.problems;
     if (mistakes.length === 0 && (typeof value !== 'object' || value === null || Array.isArray(value)))
