@@ -6,12 +6,12 @@ import { documentOf, loadProject } from './compose/project.ts';
 import { describeChanges } from './difference.ts';
 import { appOf } from './translation/app.ts';
 
-/** `files` are in /home/kim/My_Shop. An empty name after the last slash is an empty folder. */
+/** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */
 function read(files, options = {}) {
-  const directory = '/home/kim/My_Shop';
+  const directory = '/opt/kim/My_Shop';
   const all = new Map(Object.entries(typeof files === 'string' ? { 'compose.yaml': files } : files).map(([path, text]) => [`${directory}/${path}`, text]));
   const host = {
-    home: '/home/kim',
+    home: '/opt/kim',
     read: (path) => (all.has(path) ? { kind: 'text', text: all.get(path) } : { kind: 'problem', why: 'there is no such file', missing: true }),
     kindOf: (path) =>
       all.has(path) ? 'file' : all.has(`${path}/`) ? 'empty folder' : all.keys().some((other) => other.startsWith(`${path}/`)) ? 'folder' : 'missing',
@@ -60,8 +60,8 @@ describe('the model, as docker-compose 5.5 prints it', () => {
     ['command', `sh -c 'a "b"' c\\ d ""`, ['sh', '-c', 'a "b"', 'c d', '']],
     ['command', '[\n    a,\n    b\n    ]', ['a', 'b']],
     ['ports', '["[::1]:53:5353/UDP"]', [{ mode: 'ingress', host_ip: '::1', published: '53', target: 5353, protocol: 'udp' }]],
-    ['volumes', '["./a/:/b/:ro"]', [{ type: 'bind', source: '/home/kim/My_Shop/a', target: '/b', read_only: true, bind: {} }]],
-    ['volumes', '[~/a:/b]', [{ type: 'bind', source: '/home/kim/a', target: '/b', bind: {} }]],
+    ['volumes', '["./a/:/b/:ro"]', [{ type: 'bind', source: '/opt/kim/My_Shop/a', target: '/b', read_only: true, bind: {} }]],
+    ['volumes', '[~/a:/b]', [{ type: 'bind', source: '/opt/kim/a', target: '/b', bind: {} }]],
     ['devices', '[/dev/a]', [{ source: '/dev/a', target: '/dev/a', permissions: 'rwm' }]],
     ['extra_hosts', '["z:10.0.0.1", "a=[::1]"]', ['a=::1', 'z=10.0.0.1']],
     ['healthcheck', '{test: a b, interval: 90s, retries: 0}', { test: ['CMD-SHELL', 'a b'], interval: '1m30s', retries: 0 }],
@@ -82,7 +82,7 @@ describe('the model, as docker-compose 5.5 prints it', () => {
     expect(Object.keys(services)).toEqual(['db', 'web']);
     expect(services.db.image).toBe('db:17');
     expect(services.web).toMatchObject({ user: 'b', command: ['c'], environment: { A: '1', B: '2' } });
-    expect(services.web.volumes.map(({ source }) => source)).toEqual(['/home/kim/My_Shop/base/x', '/home/kim/My_Shop/z']);
+    expect(services.web.volumes.map(({ source }) => source)).toEqual(['/opt/kim/My_Shop/base/x', '/opt/kim/My_Shop/z']);
     expect([services.web.dns, services.web.tty]).toEqual([undefined, undefined]);
     expect(read(files, { profiles: ['debug'] }).model.services).toHaveProperty('tool');
   });
@@ -128,8 +128,8 @@ describe('the app', () => {
     const { app, warnings } = read({ 'compose.yaml': `${web(mounts)}volumes:\n  named:\n`, 'old/db/rows': '1', 'site/index.html': '', 'a.conf': '' });
     expect(app.spec.containers.web.mounts.map(({ type }) => type)).toEqual(['volume', 'volume', 'volume', 'files', 'files', 'host', 'volume', 'volume']);
     expect(Object.keys(app.spec.volumes)).toEqual(['named', 'dir.new', 'dir.old.db', 'anon.web.anonymous', expect.stringMatching(/^dir\.old\.db-\w{8}$/)]);
-    expect([...app.seeds].map(([volume, { path }]) => [volume, path])).toEqual([['dir.old.db', '/home/kim/My_Shop/old/db']]);
-    expect(app.uploads.map(({ path }) => path)).toEqual(['/home/kim/My_Shop/site', '/home/kim/My_Shop/a.conf']);
+    expect([...app.seeds].map(([volume, { path }]) => [volume, path])).toEqual([['dir.old.db', '/opt/kim/My_Shop/old/db']]);
+    expect(app.uploads.map(({ path }) => path)).toEqual(['/opt/kim/My_Shop/site', '/opt/kim/My_Shop/a.conf']);
     expect(warnings).toEqual([]);
   });
 

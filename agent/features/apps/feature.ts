@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const apps: Feature = {
   name: 'apps',
-  requires: ['approvals', 'secrets', 'images', 'volumes', 'services'],
+  requires: ['approvals', 'secrets', 'images', 'volumes', 'status', 'services'],
   exports: ['deployment.ts', 'load.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
