@@ -36,13 +36,20 @@ export class Mover {
     if (this.#isMoving) throw new Fault(errors['RN-OBJECT-011'], 'the store is already being moved', { next: 'Wait for that command to end.' });
     this.#isMoving = true;
     const copy = id === undefined || from === null || isSameFolder(from, to) ? undefined : new StoreCopy(from, to);
+    // An empty mount point would be copied as an empty store, or be filled instead of the disk.
+    const checkMounted = (): void => {
+      if (copy !== undefined && this.#lifecycle.location.folderIfPresent(id ?? '') !== from) throw new Error('the old disk was unmounted');
+      if (request.path !== null && !this.#platform.dataDisk.isPrepared(request.path)) throw new Error('the new disk was unmounted');
+    };
     const work = async (): Promise<void> => {
       try {
         if (request.path !== null) this.#platform.dataDisk.prepare(request.path);
         await copy?.copyChunks(signal);
         await this.#lifecycle.whileStopped(async () => {
           if (this.#lifecycle.storeId !== id) throw new Error('the store was created meanwhile');
+          checkMounted();
           await copy?.finish();
+          checkMounted();
           this.#lifecycle.location.switchTo(request.path, copy === undefined ? undefined : (from ?? undefined));
         });
       } catch (error) {

@@ -2,10 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 import { documents } from './documents.ts';
+import { StoreCopy } from './store-files.ts';
 
 let mesh, a, b, c, disk;
 const photo = randomBytes(50_000);
@@ -109,6 +110,26 @@ test('the store moves to a data disk, stops while that is missing, and moves bac
   renameSync(`${disk}.away`, disk);
   await eventually(async () => expect([(await json(b, 'where', 'meanwhile')).holders.length, codes(b)]).toEqual([3, []]));
   expect(await json(b, 'disk', '--system')).toMatchObject({ path: null });
+  expect([chunkCount(b), await get(b, 'kept')]).toEqual([3, photo]);
+});
+
+test('a move fails if the old or the new disk is unmounted meanwhile, and the store stays whole', async () => {
+  const { finish } = StoreCopy.prototype;
+  for (const [target, path] of [
+    [disk, null],
+    ['--system', disk],
+  ]) {
+    const unmounting = vi.spyOn(StoreCopy.prototype, 'finish').mockImplementation(function () {
+      renameSync(disk, `${disk}.away`);
+      return finish.call(this);
+    });
+    const { err } = await store(b, 'disk', target);
+    unmounting.mockRestore();
+    rmSync(disk, { recursive: true, force: true });
+    renameSync(`${disk}.away`, disk);
+    expect([err, await json(b, 'disk')]).toMatchObject([expect.stringContaining('was unmounted'), { path, problem: null }]);
+    expect((await store(b, 'disk', target)).code).toBe(0);
+  }
   expect([chunkCount(b), await get(b, 'kept')]).toEqual([3, photo]);
 });
 
