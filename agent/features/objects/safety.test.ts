@@ -154,6 +154,17 @@ test("holders count a node's overwrites, and its changes are reverted", async ()
   expect(await get(b, 'kept')).toEqual(photo);
 });
 
+test('a quarantined writer is told so', async () => {
+  const restrict = (entries) => [a, b].forEach(({ node }) => node.restrict(new Map(entries)));
+  await put(c, 'before', 'x');
+  restrict([[c.node.status().self.aid, 'quarantine']]);
+  const errors = [];
+  for (const content of ['x', 'x', photo]) errors.push(await put(c, 'refused', content).catch((error) => error));
+  restrict([]);
+  expect(errors).toMatchObject(Array(3).fill({ code: 'RN-MESH-030', message: expect.stringContaining('robonet sentinel release c') }));
+  await eventually(() => put(c, 'after', 'x'));
+});
+
 test('removing a holder rotates the key for new data, and the recovery key then covers both', async () => {
   await c.stop();
   expect(await a.robonet(['node', 'forget', 'c'])).toMatchObject({ code: 0 });

@@ -1,5 +1,5 @@
 /** What this node knows about the storage nodes, itself included, and the way to call them. */
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Environment, Member } from './environment.ts';
 import { errors } from './errors.ts';
 import { MeshClock } from './mesh-clock.ts';
@@ -20,6 +20,8 @@ export interface Peer {
   report: Report | undefined;
   /** In running time; null while it responds. */
   absentSince: number | null;
+  /** Why it denied this node's last call, as it does to a quarantined node. */
+  denial?: string | undefined;
   /** It made a read wait; cleared by its next report. */
   isSlow: boolean;
   /** How far it has copied this node's log. */
@@ -94,6 +96,8 @@ export class Cluster {
   /** Names each node that could not take a write. */
   tooFew(able: readonly string[], needed: number, effect?: string): Fault {
     const missing = this.#env.members().filter(({ id }) => !able.includes(id));
+    const [denial] = missing.flatMap(({ id, isUp }) => (isUp ? (this.peer(id).denial ?? []) : []));
+    if (denial !== undefined) return new Fault('RN-MESH-030', denial, effect === undefined ? {} : { effect });
     const reasons = missing.map(({ id, name, isDraining }) => {
       const { absentSince, report } = this.peer(id);
       if (absentSince !== null || report === undefined) return `${name} is unreachable`;
@@ -107,8 +111,11 @@ export class Cluster {
   async call<Name extends Method>(node: string, method: Name, value: Input<Name>, data?: Pieces): Promise<Message<Output<Name>> | undefined> {
     const isSelf = node === this.#env.self;
     try {
-      return await (isSelf ? this.#serve(node, method, { value, data }) : this.#env.call(node, method, { value, data }));
+      const response = await (isSelf ? this.#serve(node, method, { value, data }) : this.#env.call(node, method, { value, data }));
+      this.peer(node).denial = undefined;
+      return response;
     } catch (error) {
+      this.peer(node).denial = isFault(error, 'RN-MESH-030') ? error.message : undefined;
       if (isSelf) this.#env.onError(error);
       else this.peer(node).absentSince ??= this.#env.elapsed();
       return undefined;
