@@ -78,6 +78,17 @@ test('a rebuild waits for a complete peer, and finds the only copies on a node w
   expect([a.node.isComplete, b.node.isComplete, await read(a, 'photo'), a.files.size]).toEqual([true, true, 'one', b.files.size]);
 });
 
+test('a read error that passes does not cost the only copy', async () => {
+  const [a] = await mesh(true);
+  await put(a, 'photo', 'one');
+  a.files.get = () => undefined;
+  await world.finish(a.node.scrub({ checkedBytes: 0, unavailable: [] }));
+  await world.run(1_000);
+  delete a.files.get;
+  await world.finish(a.node.adoptFiles());
+  expect(await read(a, 'photo')).toBe('one');
+});
+
 test('no clock and no setting of one node frees a version on the others', async () => {
   const [a, b, c] = await mesh(true, true, false);
   const { id } = await put(a, 'photo', 'one');

@@ -169,7 +169,7 @@ export class Holder {
       const isCopy = !this.has([NO_RECORD, chunk]);
       await this.#database.commit(() => {
         for (const { record } of this.#database.all<{ record: string }>('SELECT record FROM claims WHERE chunk = ?', chunk))
-          this.#dropClaim([record, chunk], true);
+          this.#dropClaim([record, chunk], data === undefined ? 'unreadable' : 'damaged');
         if (isCopy) this.countDamage();
       });
       return false;
@@ -264,14 +264,16 @@ export class Holder {
     for (const { chunk } of this.#database.all<{ chunk: string }>('SELECT chunk FROM claims WHERE record = ?', record)) this.#dropClaim([record, chunk]);
   }
 
-  #dropClaim([record, chunk]: Claim, isDamaged = false): void {
+  #dropClaim([record, chunk]: Claim, fault?: 'damaged' | 'unreadable'): void {
     const size = this.#sizeOf(chunk);
     if (size === undefined || !this.has([record, chunk])) return;
     this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, record);
     if (record === NO_RECORD) this.#database.whenDurable(() => (this.#unreferencedBytes -= size));
     if (this.holds(chunk)) return;
     this.#database.whenDurable(() => (this.#usedBytes -= size));
-    if (this.keepsAll && !isDamaged) this.#addClaim([NO_RECORD, chunk], size);
+    // A read error may pass, and this may be the only copy. Repair overwrites the file, or `adoptStrayFiles` finds it again.
+    if (fault === 'unreadable') return;
+    if (this.keepsAll && fault === undefined) this.#addClaim([NO_RECORD, chunk], size);
     else this.#scheduleRemoval(chunk);
   }
 
