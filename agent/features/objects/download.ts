@@ -58,14 +58,14 @@ export function mtimeOf(object: ObjectInfo): number {
   return attributesOf(object).mtimeMs ?? object.storedAt;
 }
 
-/** `current` goes by size and time. `newer` is a local file that a download would destroy. */
+/** `current` goes by size and time. `newer` is a local file that a download would destroy, also after an edit that kept its date. */
 export async function compare(path: string, object: ObjectInfo): Promise<'current' | 'newer' | 'outdated'> {
   const found = await statIfExists(path);
   if (found === undefined) return 'outdated';
   if (!found.isFile() && !found.isSymbolicLink())
     throw new Fault(errors['RN-OBJECT-006'], `${path} is not a regular file`, { next: 'Choose another path, or - for standard output.' });
   const isAlike = found.isSymbolicLink() === isLink(object) && found.size === object.size;
-  if (isSameTime(mtimeOf(object), found.mtimeMs)) return isAlike ? 'current' : 'outdated';
+  if (isSameTime(mtimeOf(object), found.mtimeMs)) return isAlike ? 'current' : 'newer';
   return found.mtimeMs < mtimeOf(object) || (isAlike && (await md5Of(path, found)) === object.etag) ? 'outdated' : 'newer';
 }
 
@@ -117,13 +117,16 @@ export async function download(object: ObjectInfo, path: string, { client, signa
     return rename(partial, bytesOf(path));
   }
   const { mode } = attributesOf(object);
-  const file = await open(partial, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW, ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600);
+  const file = await open(partial, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600);
   try {
     if ((await file.stat()).size > size) await file.truncate();
     const offset = (await file.stat()).size;
     advance(offset);
+    // Writes by position, because another command may be downloading the same version into this file.
+    let position = offset;
     for await (const piece of client.stream('objects.get', { name, version, offset }, { signal })) {
-      await file.appendFile(piece);
+      for (let at = 0; at < piece.length;) at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten;
+      position += piece.length;
       advance(piece.length);
     }
     await file.utimes(new Date(), timeOf(mtimeOf(object)));

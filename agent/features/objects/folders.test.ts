@@ -132,3 +132,18 @@ test('a folder is restored as of a time, to a local folder and in place', async 
   await store('get', 'notes', path('now'));
   expect(readFileSync(path('now/changed'), 'utf8')).toBe('one\n');
 });
+
+test('a local file that was edited without a change of its date is kept', async () => {
+  sh('mkdir tagged; echo photo > tagged/a.jpg; touch -d 2020-01-01 tagged/a.jpg');
+  await store('put', path('tagged'));
+  sh('echo caption >> tagged/a.jpg; touch -d 2020-01-01 tagged/a.jpg');
+  expect((await json('get', 'tagged', path('tagged'))).kept).toHaveLength(1);
+  expect(sh('cat tagged/a.local-*')).toBe('photo\ncaption\n');
+});
+
+test('two downloads to one path at once leave the right content', async () => {
+  sh('head -c 3000000 /dev/urandom > film');
+  await store('put', path('film'));
+  await Promise.all([1, 2].map(() => store('get', 'film', path('film-copy'))));
+  expect(readFileSync(path('film-copy')).equals(readFileSync(path('film')))).toBe(true);
+});
