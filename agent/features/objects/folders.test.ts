@@ -147,3 +147,13 @@ test('two downloads to one path at once leave the right content', async () => {
   await Promise.all([1, 2].map(() => store('get', 'film', path('film-copy'))));
   expect(readFileSync(path('film-copy')).equals(readFileSync(path('film')))).toBe(true);
 });
+
+test('a mirror keeps a local file whose stored version has no copy left', async () => {
+  sh('mkdir album; head -c 9000 /dev/urandom > album/only; echo x > album/other');
+  await store('put', path('album'));
+  await store('rm', 'album/only');
+  sh(`find '${agent.platform('objects').directory}' -path '*/chunks/*' -delete`);
+  await store('scrub');
+  expect((await store('get', 'album', path('album'), '--mirror')).err).toContain(`kept ${path('album/only')}`);
+  expect(readdirSync(path('album'))).toEqual(['only', 'other']);
+});

@@ -150,7 +150,7 @@ function keep({ kept, context }: Session, path: string, keptAs: string, text: st
   if (!context.output.json) context.output.complain(printable(text));
 }
 
-/** A local deletion cannot be undone, so a file goes only if it matches a retained version of an object that was deleted. */
+/** A local deletion cannot be undone, so a file goes only if it matches a readable version of an object that was deleted. */
 async function mirrorDeletions(session: Session, prefix: string, objects: readonly ObjectInfo[], target: string): Promise<string[]> {
   const { client, context, isForced, isDryRun } = session;
   const stats = await stat(bytesOf(target)).catch(() => undefined);
@@ -158,11 +158,11 @@ async function mirrorDeletions(session: Session, prefix: string, objects: readon
   const [tree, history] = await Promise.all([readTree({ path: target, name: prefix.slice(0, -1), stats }), historyUnder(client, prefix, context.signal)]);
   const names = new Set(objects.map(({ name }) => name));
   const wasStored = ({ name, stats: { size, mtimeMs } }: LocalEntry): boolean =>
-    history.get(name)?.some((version) => !version.deleted && version.size === size && isSameTime(mtimeOf(version), mtimeMs)) === true;
+    history.get(name)?.some((version) => !version.deleted && version.copies > 0 && version.size === size && isSameTime(mtimeOf(version), mtimeMs)) === true;
   const extra = tree.files.filter(({ name }) => !names.has(name));
   const gone = new Set(extra.filter((file) => isForced || wasStored(file)));
   if (!isForced && gone.size > 0) refuseIfEmptied(`"${prefix}"`, countFiles(objects), tree.files.length - extra.length + gone.size);
-  for (const file of extra) if (!gone.has(file)) keep(session, file.path, file.path, `kept ${file.path}: the store has no version of it; --force deletes it`);
+  for (const file of extra) if (!gone.has(file)) keep(session, file.path, file.path, `kept ${file.path}: the store has no copy of it; --force deletes it`);
   const parentsOf = (all: Iterable<string>): Set<string> =>
     new Set([...all].flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))));
   const [current, former] = [parentsOf(names), parentsOf(history.keys())];
