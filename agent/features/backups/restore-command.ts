@@ -28,7 +28,8 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     });
   const fallbacks = new Set(generation.fallbacks);
   output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
-  for (const entry of entries) if (fallbacks.has(entry)) output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
+  for (const entry of entries)
+    if (fallbacks.has(entry)) output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
   const isDryRun = invocation.flag('dryRun');
   const would: string[] = [];
   collectBuffersEarly();
@@ -45,7 +46,11 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     }
     // The ETag of an object that was stored in parts changes, so a second run needs the origin to recognise it.
     const metadata = etag.includes('-') ? { ...entry.metadata, 'restored-from': version } : entry.metadata;
-    return client.call('objects.put', { name, metadata, acceptRisk: invocation.flag('acceptRisk') }, { ...options, body: counting(folder.read(entry), advance) });
+    return client.call(
+      'objects.put',
+      { name, metadata, acceptRisk: invocation.flag('acceptRisk') },
+      { ...options, body: counting(folder.read(entry), advance) },
+    );
   });
   const verified = [...report.done.map(({ name }) => name), ...(invocation.flag('missing') ? [] : report.unchanged)];
   report.failed.push(...skipped.map((number) => ({ name: `generation ${number}`, error: `damaged; generation ${generation.number} was used instead` })));
@@ -54,14 +59,17 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     if (would.length + report.failed.length === 0) output.note('Nothing to restore: the backup is intact, and the store has all of its objects.');
     return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
   }
-  output.line(...verified.map((name) => printable(`verified: ${name}`)).sort());
+  for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
   return finish(context, report, 'restored');
 }
 
 /** An object without a reachable copy is restored although the index lists it. */
 function isStored({ etag, version, metadata }: Entry, stored: ObjectInfo | null): boolean {
   if (stored === null || stored.copies === 0) return false;
-  return (stored.etag === etag || stored.metadata['restored-from'] === version) && Object.entries(metadata).every(([key, value]) => key === 'restored-from' || stored.metadata[key] === value);
+  return (
+    (stored.etag === etag || stored.metadata['restored-from'] === version) &&
+    Object.entries(metadata).every(([key, value]) => key === 'restored-from' || stored.metadata[key] === value)
+  );
 }
 
 /** The newest generation that fits, and the damaged ones after it. */
@@ -72,7 +80,10 @@ async function choose(folder: BackupFolder, wanted: number | undefined, asOf = I
     if (generation === undefined) skipped.push(number);
     else if ((generation.time ?? 0) <= asOf) return { generation, skipped };
   }
-  if (numbers.length === 0) throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, { next: 'Run `robonet store backup` again on the mesh that made it.' });
+  if (numbers.length === 0)
+    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
+      next: 'Run `robonet store backup` again on the mesh that made it.',
+    });
   const what = wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
   throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, { next: `List them with \`robonet store backups ${folder.path}\`.` });
 }

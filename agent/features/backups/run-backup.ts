@@ -71,7 +71,7 @@ export class BackupRun {
     const listed = new Set(objects.map(({ version }) => version));
     const older = broken.filter(({ version }) => !listed.has(version));
     await transfer(this.#context, older, false, (entry, advance) => this.#copy(entry, present, advance).then(() => undefined));
-    report.failed.push(...carried.map(({ name }) => ({ name, error: 'the store has no record of it, so the backup keeps it' })));
+    for (const { name } of carried) report.failed.push({ name, error: 'the store has no record of it, so the backup keeps it' });
 
     const entries = next.entries.filter(({ name }) => !purged.has(name));
     // An object that could not be read keeps its fallback.

@@ -85,7 +85,7 @@ export function finish({ output }: VerbContext, report: TransferReport, verb: st
   output.document('store-transfer', report);
   if (only !== undefined && done.length === 0) output.line(printable(`${only} is unchanged`));
   else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
-  if (!output.json) output.complain(...failed.map(({ name, error }) => printable(`failed: ${name}: ${error}`)));
+  if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
   return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 
