@@ -86,7 +86,8 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const { report, generation, ...rest } = result;
   const failure = failureOf(result, shellWord(place.path));
   const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes: totalBytes(generation.entries) };
-  await record(failure === undefined ? { good } : { failure });
+  const lost = { lostGenerations: await folder.countSetAside(), lostVersions: rest.lost.length };
+  await record(failure === undefined ? { good: { ...good, ...lost } } : { failure });
   const document = { ...report, backup: { generation: generation.number, ...rest } };
   finish(context, document, 'backed up', ` to ${path}`);
   output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(rest.verifiedBytes)} read back`);

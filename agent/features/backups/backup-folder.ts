@@ -68,6 +68,11 @@ export class BackupFolder {
     return Math.max(0, ...(await this.numbers()), ...(await this.#names('generations')).map((name) => Number.parseInt(name, 10) || 0)) + 1;
   }
 
+  /** The generations that were set aside, and whose files nobody has deleted. */
+  async countSetAside(): Promise<number> {
+    return new Set((await this.#names('generations')).flatMap((name) => /^\d+(?=\.damaged-\d+$)/.exec(name)?.[0] ?? [])).size;
+  }
+
   /** No generation if no copy is intact. `needsRepair` if one is not. */
   async readGeneration(number: number): Promise<{ readonly generation?: Generation; readonly needsRepair: boolean }> {
     const copies = await Promise.allSettled(this.#copiesOf(number).map((path) => ifExists(readFile(path))));

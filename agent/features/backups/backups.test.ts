@@ -149,13 +149,23 @@ test('damaged and missing files are repaired, also those of older generations', 
   rmSync(join(folder, 'data', other.version));
   const { backup } = await json('backup', folder);
   expect([backup.repaired.toSorted(), backup.lost]).toEqual([['f/doc', 'f/doc', 'f/other'], ['f/purged']]);
+  const problems = () =>
+    a
+      .platform('backups')
+      .problems()
+      .filter(({ code }) => code.startsWith('BACKUP_'));
+  expect(problems()).toMatchObject([{ code: 'BACKUP_DAMAGED', text: expect.stringContaining('1 older version') }]);
   expect(readFileSync(join(folder, 'generations/2.a'))).toEqual(readFileSync(join(folder, 'generations/2.b')));
 
   for (const copy of ['a', 'b']) flipByte(join(folder, `generations/2.${copy}`));
   expect((await store('restore', '--from', folder, '--dry-run')).out).toContain('generation 2: damaged; generation 1 was used');
   expect((await store('backup', folder)).err).toContain('generation 2 was damaged');
   expect(await json('backup', folder)).toMatchObject({ failed: [], backup: { generation: 3 } });
+  expect(problems()).toMatchObject([{ code: 'BACKUP_DAMAGED', text: expect.stringContaining('1 generation') }]);
   expect(await restored(folder, '--generation', '1')).toEqual({ doc: 'first' });
+  for (const copy of [1, 2]) rmSync(join(folder, `generations/2.damaged-${copy}`));
+  await store('backup', folder, '--keep', '1');
+  expect(problems()).toEqual([]);
 });
 
 test('a backup restores on another mesh with its key, and names what is damaged', async () => {

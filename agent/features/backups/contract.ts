@@ -19,7 +19,14 @@ const hostPath = z
 const place = z.strictObject({ path, computer: z.string().max(255).optional().describe("the client's host name, unless it runs on this node") });
 export type Place = z.infer<typeof place>;
 
-export const good = z.object({ mountPoint: path, generation: count, objects: count, bytes: count });
+export const good = z.object({
+  mountPoint: path,
+  generation: count,
+  objects: count,
+  bytes: count,
+  lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
+  lostVersions: count.default(0).describe('versions in older generations that neither the backup nor the store has intact'),
+});
 export const failure = z.object({ cause: z.string(), next: z.string() });
 export type Failure = z.infer<typeof failure>;
 const outcome = z.union([z.strictObject({ good }), z.strictObject({ failure })]);
@@ -56,6 +63,7 @@ export const contract = {
   errors,
   events: {
     BACKUP_FAILED: 'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
+    BACKUP_DAMAGED: 'The newest generation of a backup is complete, but an older one has damage that cannot be repaired.',
     BACKUP_OVERDUE: 'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
   },
   rpc: {

@@ -1,4 +1,5 @@
 /** What `status` says about the backups. Pure. */
+import { counted } from '#agent/features/objects/wording.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
@@ -31,11 +32,25 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
   }
   if (lastFailure !== null) {
-    const more = schedule === null ? `If that backup is no longer used, run \`${command} --off\`.` : `It is retried within an hour, or at once with \`${command}\`.`;
+    const more =
+      schedule === null ? `If that backup is no longer used, run \`${command} --off\`.` : `It is retried within an hour, or at once with \`${command}\`.`;
     return { ...base, code: 'BACKUP_FAILED', text: `${what} failed: ${lastFailure.cause} (${last})`, next: `On ${host}: ${lastFailure.next} ${more}` };
   }
-  if (schedule === null || Math.min(ageOf(lastGood?.at, now), lastGood === null ? ageOf(schedule.since, now) : Infinity) <= 2 * schedule.everyMs + MINUTE) return undefined;
-  return { ...base, code: 'BACKUP_OVERDUE', text: `${what} is overdue (${last})`, next: `Check that ${host} is on and its clock is right, then run \`${command}\`.` };
+  if (schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE)
+    return {
+      ...base,
+      code: 'BACKUP_OVERDUE',
+      text: `${what} is overdue (${last})`,
+      next: `Check that ${host} is on and its clock is right, then run \`${command}\`.`,
+    };
+  const { lostGenerations = 0, lostVersions = 0 } = lastGood ?? {};
+  if (lostGenerations + lostVersions === 0) return undefined;
+  const [lost, cure] =
+    lostGenerations > 0
+      ? [counted(lostGenerations, 'generation'), `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`]
+      : [counted(lostVersions, 'older version'), 'wait until those generations expire, or drop them with a lower --keep'];
+  const text = `${what} has lost ${lost}; its newest generation is complete`;
+  return { ...base, code: 'BACKUP_DAMAGED', severity: 'warning', text, next: `Check the disk on ${host}, and replace it if it is failing. Otherwise ${cure}.` };
 }
 
 /** The value is the age in seconds of the newest good backup, or -1 without one. */
