@@ -16,6 +16,9 @@ beforeAll(async () => {
   // Another file system than the state folders'.
   disk = mkdtempSync('/dev/shm/disk-');
   await put(a, 'kept', photo);
+  // Nodes agree on who reports a purge only once each knows that the others have the key.
+  for (const { client } of mesh.agents)
+    await eventually(async () => expect((await client.call('objects.status', {})).nodes.map(({ hasKey }) => hasKey)).toEqual([true, true, true]));
 });
 afterAll(async () => {
   await mesh.stop();
