@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const pools: Feature = {
   name: 'pools',
-  requires: ['approvals', 'secrets', 'tasks'],
+  requires: ['status', 'approvals', 'secrets', 'tasks'],
   exports: ['limits.ts'],
   commands: () => commands,
   documents: () => import('./documents.ts'),
