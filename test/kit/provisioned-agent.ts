@@ -55,7 +55,7 @@ export function makeTestMesh(dir: string): TestMesh {
   return { agents, sponsorPath, mesh };
 }
 
-const status = `printf '{"v":1,"type":"status","state":"%s","self":{"fingerprint":"%s","name":"%s","aid":"rn1x","address":null},"nodes":[],"mesh":%s}\\n'`;
+const status = `printf '{"v":1,"type":"status","state":"%s","self":{"fingerprint":"%s","name":"%s","aid":"${nextKeyDocument().aid}","address":null},"nodes":[],"mesh":%s}\\n'`;
 
 function agentScript(mesh: string): string {
   return `#!/bin/sh
@@ -92,7 +92,7 @@ case "$1 $2" in
   status*) ${status} member EEEE-FFFF-GGGG-HHHH sponsor '{"id":"m1","name":"home"}' ;;
   "invite revoke") echo "$3" >> ${mesh}/revoked; echo '{"v":1,"type":"invitation"}' ;;
   invite*) echo "$*" >> ${mesh}/invites; echo '{"v":1,"type":"invitation","token":"rnj1.secret","tokenId":"t1","meshId":"m1","meshName":"home","expiresAt":1,"uses":1,"role":"member"}' ;;
-  nodes*) printf '{"v":1,"type":"nodes","nodes":['; sep=; while read fp; do printf '%s{"fingerprint":"%s","name":"host","aid":"rn1x","self":false,"liveness":"up"}' "$sep" "$fp"; sep=,; done < ${mesh}/members; echo ']}' ;;
+  nodes*) printf '{"v":1,"type":"nodes","nodes":['; sep=; while read fp; do printf '%s{"fingerprint":"%s","name":"host","aid":"${nextKeyDocument().aid}","self":false,"liveness":"up"}' "$sep" "$fp"; sep=,; done < ${mesh}/members; echo ']}' ;;
 esac
 `;
 }

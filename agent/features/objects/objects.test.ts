@@ -206,7 +206,7 @@ test('a node that has lost the key takes the recovery key', async () => {
 test('status, sentences, the panel and the metrics show the store', async () => {
   expect((await a.robonet(['status'])).out).toMatch(/store: \d+ objects/);
   expect((await a.robonet(['do', 'is my data safe'])).out).toMatch(/The store has \d+ objects/);
-  expect((await a.robonet(['do', 'where is tree/run stored'])).out).toContain('tree/run is on a, b, c: 3 copies');
+  expect((await a.robonet(['do', 'where is tree/run stored'])).out).toContain('tree/run is on a, b and c: 3 copies');
   const [figures, disks, objects] = await panels[0].load({ api: a.client, item: undefined });
   expect(figures.figures[0].value).toBeGreaterThan(5);
   expect(disks.rows).toHaveLength(3);
