@@ -5,6 +5,7 @@ import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { pullImages } from '#agent/features/images/pull-progress.ts';
 import { contract, type ServiceSpec } from '#agent/features/services/contract.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/services/rollout-progress.ts';
+import { reportVolumes } from '#agent/features/services/volume-options.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -96,5 +97,6 @@ async function carryOut(
     throw new Fault(contract.errors['RN-SERVICE-003'], error.message, { next });
   });
   output.document('app-status', view);
+  if (view.spec.volumes !== undefined) await reportVolumes(client, name, context);
   return reportRollout(view, version, context, isDetached && changes.length > 0);
 }

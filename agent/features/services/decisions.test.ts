@@ -95,6 +95,14 @@ describe('health', () => {
     expect([0, 299, 300].map((seconds) => health.observe(running, 'down', seconds * 1_000)).indexOf(true)).toBe(2);
   });
 
+  test('a healthy replica that was stopped from outside, as for a restore, is starting again', () => {
+    const health = new Health();
+    for (const at of [0, 60_000]) health.observe(running, null, at);
+    health.onStarted();
+    health.observe({ ...running, pid: 8 }, 'down', 65_000);
+    expect(health.status).toMatchObject({ state: 'starting', detail: 'down' });
+  });
+
   test('a crash loop backs off, until a process has stayed up for a minute', () => {
     const health = new Health();
     const delays = Array.from({ length: 8 }, () => {

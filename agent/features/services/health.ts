@@ -40,7 +40,7 @@ export class Health {
   }
 
   onStarted(): void {
-    if (this.#state.state === 'starting') this.#state = { state: 'starting', detail: null };
+    if (this.#state.state !== 'failing') this.#state = { state: 'starting', detail: null };
     if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
     this.#supervised = { restarts: 0, exits: 0 };
     this.#process = { ...this.#process, pid: 0 };

@@ -9,6 +9,7 @@ import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, Driver, ProcessState, ServiceWorkload } from '../workloads.ts';
 import { podmanName } from './container-arguments.ts';
 import { bindTo, containerUnit, type Plan, portLabels, serviceFiles } from './container-files.ts';
+import { listenersOf, whyUnreachable } from './listening.ts';
 import { execInContainer, installPodman, loadedImages, loadImage, runAsRoot, unloadImage } from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
@@ -18,8 +19,6 @@ const FIRST_CHECKS_MS = 2 * SECOND;
 /** A container that exits at once never counts as running. */
 const UPTIME_MS_MIN = 2 * SECOND;
 const UNIT_NOT_LOADED = 5;
-/** In /proc/net: a listening TCP socket, and a UDP socket without a peer. */
-const WAITING = { tcp: '0A', udp: '07' };
 
 type Unit = Readonly<Partial<Record<string, string>>>;
 
@@ -104,7 +103,10 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       exit: `of container ${down?.name ?? ''} ${how === 'exited' ? 'exited with code' : 'was killed by signal'} ${status}`,
       usage: { cpuSeconds: sum('CPUUsageNSec') / 1e9, memoryBytes: sum('MemoryCurrent') },
       containers: statuses,
-      unready: unready && (this.#read(service, 'waiting') ?? `container ${unready.name} is ${unready.state}`),
+      unready:
+        unready === undefined
+          ? this.#unreachable(service, containers, statuses)
+          : (this.#read(service, 'waiting') ?? `container ${unready.name} is ${unready.state}`),
     };
   }
 
@@ -132,12 +134,7 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     // The ports of a service that so far ran without containers are not known.
     if (!existsSync(join(this.#root, service)) && (await listUnits(unitOf(service))).length > 0) return [];
     const own = this.#planOf(service).ports;
-    const taken = Object.entries(WAITING).flatMap(([protocol, state]) => {
-      const table = [protocol, `${protocol}6`].map((name) => (existsSync(`/proc/net/${name}`) ? readFileSync(`/proc/net/${name}`, 'latin1') : '')).join('');
-      return [...table.matchAll(new RegExp(`^ *\\d+: \\w+:(\\w{4}) \\S+ ${state} `, 'gm'))].map(
-        ([, port = '']) => `${String(Number.parseInt(port, 16))}/${protocol}`,
-      );
-    });
+    const taken = listenersOf('self').map(({ port, protocol }) => `${String(port)}/${protocol}`);
     return portLabels(wanted).filter((port) => taken.includes(port) && !own.includes(port));
   }
 
@@ -183,6 +180,16 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       () => record(false),
     );
     return checks.state;
+  }
+
+  /** Podman accepts a published port whether or not the container uses it. */
+  #unreachable(service: string, containers: Plan['containers'], statuses: readonly ContainerStatus[]): string | undefined {
+    for (const [index, { name, published = [] }] of containers.entries()) {
+      if (published.length === 0 || statuses[index]?.state === 'completed') continue;
+      const why = whyUnreachable(published, listenersOf(this.#read(service, `${name}.pid`) || '0'));
+      if (why !== undefined) return `container ${name} ${why}`;
+    }
+    return undefined;
   }
 
   #find(service: string, container: string | undefined): string {

@@ -7,6 +7,7 @@ import { systemdRun } from '../sandbox/systemd-run.ts';
 import type { ServiceWorkload } from '../workloads.ts';
 import { containerArguments, healthCheckOf, networkName, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
 import { type ContainerMount, publishedPorts, startOrder } from '../container-spec.ts';
+import type { PortRange } from './listening.ts';
 import { CONTAINER_DATA, unitOf } from './systemd-driver.ts';
 
 /** Podman reads longer lines of an environment file wrongly. */
@@ -18,7 +19,12 @@ export const bindTo = (unit: string | undefined): readonly string[] => (unit ===
 
 /** What a later agent needs to know of a running service. */
 export interface Plan {
-  readonly containers: readonly { readonly name: string; readonly isPermanent: boolean; readonly check?: Omit<HealthCheck, 'command'> | undefined }[];
+  readonly containers: readonly {
+    readonly name: string;
+    readonly isPermanent: boolean;
+    readonly check?: Omit<HealthCheck, 'command'> | undefined;
+    readonly published?: readonly PortRange[];
+  }[];
   readonly ports: readonly string[];
 }
 
@@ -57,6 +63,11 @@ export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, ho
       name,
       isPermanent: (spec.restart ?? 'always') === 'always' && spec.restartsMax === undefined,
       check: check && { ...check, command: undefined },
+      published: (spec.network === undefined ? (spec.ports ?? []) : []).map(({ container, count = 1, protocol = 'tcp' }) => ({
+        first: container,
+        count,
+        protocol,
+      })),
     })),
     ports: portLabels(group),
   };

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
+import { listenersIn, whyUnreachable } from './listening.ts';
 import { containerGrants, containerSpec, isBoundToNode, startOrder } from '../container-spec.ts';
 
 const image = { digest: `sha256:${'a'.repeat(64)}`, volumes: [] };
@@ -61,4 +62,19 @@ test('containers start after those they need', () => {
   expect(startOrder({ a: needing('b'), b: { image: 'a', network: { container: 'c' } }, c: { image: 'a' } })).toEqual(['c', 'b', 'a']);
   expect(() => startOrder({ a: needing('b'), b: needing('a') })).toThrow('a -> b -> a');
   expect(() => startOrder({ a: needing('constructor') })).toThrow('does not exist');
+});
+
+test.each([
+  ['00000000:0050 00000000:0000 0A', undefined],
+  [`${'0'.repeat(32)}:0051 ${'0'.repeat(32)}:0000 0A`, undefined],
+  ['0100007F:0050 00000000:0000 0A', 'listens on port 80 only at its loopback address'],
+  [`${'0'.repeat(24)}01000000:0050 ${'0'.repeat(32)}:0000 0A`, 'listens on port 80 only at its loopback address'],
+  ['00000000:1F90 00000000:0000 0A', 'does not listen on port 80 or 443, but on 8080'],
+  ['0200590A:0050 0100590A:D431 06', 'does not listen on port 80 or 443'],
+])('a container must listen on one of its published ports: %s', (socket, why) => {
+  const published = [
+    { first: 80, count: 2, protocol: 'tcp' },
+    { first: 443, count: 1, protocol: 'tcp' },
+  ] as const;
+  expect(whyUnreachable(published, listenersIn(`   0: ${socket} 00000000:00000000\n`, 'tcp'))).toBe(why);
 });

@@ -1,0 +1,56 @@
+/** The ports on which the programs of a network namespace listen, from /proc. */
+import { readFileSync } from 'node:fs';
+
+type Protocol = 'tcp' | 'udp';
+
+export interface Listener {
+  readonly port: number;
+  readonly protocol: Protocol;
+  readonly isLoopback: boolean;
+}
+
+/** Ports inside a container that the node publishes. */
+export interface PortRange {
+  readonly first: number;
+  readonly count: number;
+  readonly protocol: Protocol;
+}
+
+/** The state of a listening TCP socket, and of a UDP socket without a peer. */
+const WAITING = { tcp: '0A', udp: '07' };
+/** 127.0.0.0/8, also mapped into IPv6, and ::1, in little-endian words. */
+const LOOPBACK = /^(?:(?:0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/;
+
+export function listenersIn(table: string, protocol: Protocol): readonly Listener[] {
+  return [...table.matchAll(new RegExp(`^ *\\d+: (\\w+):(\\w{4}) \\S+ ${WAITING[protocol]} `, 'gm'))].map(([, address = '', port = '']) => ({
+    port: Number.parseInt(port, 16),
+    protocol,
+    isLoopback: LOOPBACK.test(address),
+  }));
+}
+
+/** `process` is a process ID or `self`. */
+export function listenersOf(process: string): readonly Listener[] {
+  const read = (name: string): string => {
+    try {
+      return readFileSync(`/proc/${process}/net/${name}`, 'latin1');
+    } catch (error) {
+      // The process has ended, or the kernel has no IPv6.
+      if (['ENOENT', 'ESRCH', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
+      throw error;
+    }
+  };
+  return (['tcp', 'udp'] as const).flatMap((protocol) => listenersIn(read(protocol) + read(`${protocol}6`), protocol));
+}
+
+/** One port is enough, because many images use some of theirs only after their setup. */
+export function whyUnreachable(published: readonly PortRange[], listeners: readonly Listener[]): string | undefined {
+  const isPublished = ({ port, protocol }: Listener): boolean =>
+    published.some((range) => range.protocol === protocol && port >= range.first && port < range.first + range.count);
+  const matching = listeners.filter(isPublished);
+  if (published.length === 0 || matching.some(({ isLoopback }) => !isLoopback)) return undefined;
+  if (matching[0] !== undefined) return `listens on port ${String(matching[0].port)} only at its loopback address`;
+  const others = listeners.flatMap(({ port, protocol, isLoopback }) => (protocol === 'tcp' && !isLoopback ? [port] : []));
+  const shown = (ports: readonly number[]): string => [...new Set(ports)].slice(0, 3).join(' or ');
+  return `does not listen on port ${shown(published.map(({ first }) => first))}${others.length === 0 ? '' : `, but on ${shown(others)}`}`;
+}
