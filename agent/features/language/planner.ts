@@ -1,4 +1,5 @@
 /** Reads a sentence with the words of this mesh: its members, its installed queries and its features' vocabularies. Runs in the agent and in the command. */
+import { once } from 'node:events';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
@@ -93,10 +94,13 @@ export function nameTypesOf(frames: readonly CompiledFrame[]): readonly NameType
 /** A type that the caller may not read, or that cannot be read now, is left out. */
 export async function loadNames(types: readonly NameType[], api: ApiCaller): Promise<Names> {
   const entries = types.map(async (type): Promise<readonly (readonly [NameType, readonly string[]])[]> => {
+    // A handler inside the agent may ignore the signal.
+    const signal = AbortSignal.timeout(LIMITS.namesMsMax);
     try {
-      return [[type, await type.list(bound(api, { timeoutMs: LIMITS.namesMsMax }))]];
+      const names = await Promise.race([type.list(bound(api, { signal })), once(signal, 'abort').then(() => undefined)]);
+      return names === undefined ? [] : [[type, names]];
     } catch (error) {
-      if (isFault(error)) return [];
+      if (isFault(error) || signal.aborted) return [];
       throw error;
     }
   });
