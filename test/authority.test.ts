@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seal } from '#agent/features/secrets/envelope.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
@@ -86,7 +87,9 @@ describe('authority', { timeout: 120_000 }, () => {
     for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint', 'S3 credentials']) expect(err).toContain(what);
     expect(codes()).toEqual(expect.arrayContaining(['WORKFLOW_SUSPENDED', 'ALERT_RECEIVERS_SUSPENDED']));
     expect(await scrape(token)).toBe(401);
-    expect(await (await fetch(s3.urls[0])).text()).toContain('The credentials have ended');
+    const client = new S3Client({ endpoint: s3.urls[0], region: 'us-east-1', credentials: { ...s3 } });
+    await expect(client.send(new ListBucketsCommand())).rejects.toThrow('The credentials have ended');
+    client.destroy();
     expect((await keyless(0).call('s3.enable', {})).secretAccessKey).not.toBe(s3.secretAccessKey);
     expect(codes()).not.toContain('S3_CREDENTIALS_ENDED');
     expect(await scrape((await keyless(0).call('metrics.endpoint', {})).token)).toBe(200);

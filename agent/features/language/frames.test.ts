@@ -27,7 +27,7 @@ test('sentences reach their methods with valid input', async () => {
     const kind = step === undefined ? 'none' : (step.method ?? (changesSomething(reading) ? 'act' : 'query'));
     const text = step === undefined ? faultOf(reading).message : JSON.stringify(reading.graph);
     const [expected, ...words] = meaning.split(' ');
-    const isValid = methods[kind]?.input.safeParse(step.input).success ?? true;
+    const isValid = methods[step?.method]?.input.safeParse(step.input).success ?? true;
     if (kind !== expected || !isValid || !words.every((word) => text.includes(word))) wrong.push(`${said} => ${kind} ${text}`);
   }
   expect(wrong).toEqual([]);

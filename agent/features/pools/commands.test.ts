@@ -104,7 +104,7 @@ test('a long-lived worker survives a poison job, which is parked while the jobs 
   expect(results).toMatchObject([{ output: { twice: 2 } }, { state: 'parked', failures: { length: 3 } }, { output: { twice: 4 } }]);
   expect((await attic.robonet(['pool', 'jobs', 'twice', 'j-2'])).out).toContain('exited with code 9: out of cheese');
   await eventually(() => expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })));
-  expect((await attic.robonet(['do', 'pool status'])).out).toContain('Pool twice has 1 worker and 0 unfinished jobs.');
+  expect((await attic.robonet(['do', 'pool status'])).out).toContain('Pool twice has 1 worker, 0 unfinished jobs and 1 failed.');
   const [, workers, stuck] = await panels[0]!.load({ api: attic.client, item: 'twice' });
   expect([workers, stuck]).toMatchObject([
     { rows: { length: 1 } },

@@ -51,9 +51,10 @@ test("overwriting others' objects raises an alert and then a quarantine, also on
   world.run(1, effects);
   expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
   world.run(HOUR / 4);
-  expect(problems(world, 4)).toEqual([expect.stringContaining('Sentinel on n0, n1, n2, n3 has quarantined n4: 500 deletions and overwrites')]);
+  const notice = 'n4 overwrote objects; it never has before';
+  expect(problems(world, 4)).toEqual([notice, expect.stringContaining('Sentinel on n0, n1, n2, n3 has quarantined n4: 500 deletions and overwrites')]);
   world.run(HOUR / 4 + 24);
-  expect([stages(world, 4), problems(world, 4)]).toEqual(['normal normal normal normal -', []]);
+  expect([stages(world, 4), problems(world, 4)]).toEqual(['normal normal normal normal -', [notice]]);
 });
 
 test('a voter that does harm is quarantined although another voter sleeps', () => {

@@ -11,7 +11,7 @@ export function embeddedModule(names: readonly string[]): string {
     ...names.map((name) => `import ${variable(name)} from '../../../../hw-profiles/${name}.json' with { type: 'json' };`),
     "import type { HardwareProfile } from './profile.ts';",
     '',
-    '// A decoder: JSON imports widen literals to string; the profile test holds every file against the schema.',
+    '// JSON imports widen literals to string. The profile test validates every file against the schema.',
     'const embedded: readonly unknown[] = [',
     ...names.map((name) => `  ${variable(name)},`),
     '];',
