@@ -51,6 +51,9 @@ export class VoiceTerminal {
   }
 
   static async start(host: Host, words: readonly string[], room?: Room): Promise<VoiceTerminal> {
+    // Unlike a sound card, the microphone's pipe keeps what an earlier command played.
+    room?.cutPlayback();
+    room?.takeUnread();
     const argv = ['robonet', 'voice', ...words, '--json'];
     const terminal = new VoiceTerminal(await host.start(argv, { keepInputOpen: true, timeoutMs: 600_000 }), room);
     await terminal.sees(words[0] === 'listen' ? 'silent' : 'paused');

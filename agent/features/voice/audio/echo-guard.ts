@@ -5,8 +5,6 @@ import { FRAME_MS, FRAME_SAMPLES, levelOf } from './endpointer.ts';
 const ECHO_MARGIN = 1.3;
 /** Buffers and reverberation outlast the playback. */
 const TAIL_FRAMES = 300 / FRAME_MS;
-/** A busy machine ends a playback late. The user speaks right after a tone, so the guard ends this long after the tone's length. */
-const TONE_DELAY_FRAMES = 500 / FRAME_MS;
 
 export class EchoGuard {
   /** The microphone's peak level divided by the played one. Nothing can interrupt until one playback has measured it. */
@@ -16,18 +14,17 @@ export class EchoGuard {
   #framesLeft = 0;
   #measures = false;
 
-  start(samples: Int16Array, isTone = false): void {
+  start(samples: Int16Array): void {
     this.#playedPeak = 1;
     for (let at = 0; at + FRAME_SAMPLES <= samples.length; at += FRAME_SAMPLES)
       this.#playedPeak = Math.max(this.#playedPeak, levelOf(samples.subarray(at, at + FRAME_SAMPLES)));
     this.#heardPeak = 0;
-    this.#framesLeft = isTone ? Math.ceil(samples.length / FRAME_SAMPLES) + TONE_DELAY_FRAMES : Infinity;
-    this.#measures = false;
+    this.#framesLeft = Infinity;
   }
 
   /** After an interruption the user is speaking, so there is no tail and no measurement. */
   end(how: 'finished' | 'tone' | 'interrupted'): void {
-    this.#framesLeft = { finished: TAIL_FRAMES, tone: Math.min(this.#framesLeft, TAIL_FRAMES / 3), interrupted: 0 }[how];
+    this.#framesLeft = { finished: TAIL_FRAMES, tone: TAIL_FRAMES / 3, interrupted: 0 }[how];
     this.#measures = how === 'finished';
   }
 

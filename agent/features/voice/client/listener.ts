@@ -46,9 +46,7 @@ export class Listener {
     this.#context = context;
     this.#speaker = new Speaker(invocation.text('speaker') ?? 'default', {
       onSpeech: (state) => {
-        // A late answer or an alert may begin while the user speaks.
-        const utterance = state === 'speaking' ? this.#endpointer.finish() : undefined;
-        if (utterance !== undefined && this.#isAwake && this.#session.state.pending === null) this.#onUtterance(utterance);
+        if (state === 'speaking') this.#endpointer.finish();
         this.#show(state);
       },
       onError: this.#ended.reject,
