@@ -1,6 +1,7 @@
 import { SECOND } from '#core/time/time.ts';
 
 export const INGRESS_LIMITS = {
+  /** Published names in a mesh. */
   namesMax: 64,
   /** Of a name's record, in mDNS and DNS. */
   ttlSeconds: 5,
