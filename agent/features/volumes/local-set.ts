@@ -31,6 +31,7 @@ export class LocalSet {
   readonly disk = new Queue();
   /** While it is set, the fence has no lease. */
   isClosed = false;
+  #isRetiring = false;
   readonly #writes = new Queue();
   readonly #pin: StateFile;
   #isPinSaved: boolean;
@@ -95,7 +96,8 @@ export class LocalSet {
   applyLease(): void {
     const { deadline, isPinned } = this.lease;
     // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
-    if (deadline !== undefined && hasSystemd()) this.fence.setDeadline(this.isClosed ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline);
+    if (deadline !== undefined && hasSystemd())
+      this.fence.setDeadline(this.isClosed || this.#isRetiring ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline);
     if (isPinned === this.#isPinSaved) return;
     if (isPinned) this.#pin.writeJson(this.self);
     else this.#pin.remove();
@@ -107,7 +109,9 @@ export class LocalSet {
     const { platform } = this.parts;
     const { epoch, base } = this.record;
     for (const past of this.copy.lives.filter((each) => each < epoch)) {
-      await this.fence.revoke();
+      // During a shutdown, `applyLease` would otherwise keep extending the deadline.
+      this.#isRetiring = true;
+      await this.fence.revoke().finally(() => (this.#isRetiring = false));
       const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall);
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
       if (kept !== undefined) platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });
