@@ -13,7 +13,12 @@ import type { Role } from './roles.ts';
 
 /** A member and how it was proved, or a refusal. */
 export type MembershipVerdict =
-  | { readonly kind: 'member'; readonly role: Role; readonly name: string; /** `record`: the local ledger lags, and should be fetched. */ readonly by: 'ledger' | 'record' }
+  | {
+      readonly kind: 'member';
+      readonly role: Role;
+      readonly name: string;
+      /** `record`: the local ledger lags, and should be fetched. */ readonly by: 'ledger' | 'record';
+    }
   | {
       readonly kind: 'refuse';
       readonly code: Extract<RefusalCode, 'IDENTITY_BARRED' | 'NOT_PERMITTED' | 'IDENTITY_BAD' | 'IDENTITY_STALE'>;

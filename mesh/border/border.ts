@@ -103,7 +103,6 @@ export class Border implements LineKeeper {
     return this.#telling.wayTo(target);
   }
 
-
   #onAccepted(id: number, remote: Address): void {
     const { home, lines, now, out } = this.#core;
     const source = remote.host;
@@ -152,7 +151,6 @@ export class Border implements LineKeeper {
     if (close) this.#core.out.close.push({ connection: session.id });
     if (session.state === 'closed') this.#core.lines.delete(session.id);
   }
-
 
   maySpend(): boolean {
     return this.#gate.spend(false, this.#core.now.mono);
@@ -256,7 +254,6 @@ export class Border implements LineKeeper {
     else if (method === 'site.mail') this.#post.onRead(line, neighbour, body);
   }
 
-
   #onHome(home: Home | null): void {
     const { neighbours, lines, now } = this.#core;
     this.#core.home = home;
@@ -281,7 +278,6 @@ export class Border implements LineKeeper {
     this.#telling.tellAll();
     this.#dialDue();
   }
-
 
   /** When the next `tick` is due. */
   get wakeAt(): Millis {

@@ -132,7 +132,6 @@ export class BorderKeeper {
     this.#input({ kind: 'home', home });
   }
 
-
   #open(): void {
     const { transport, listenHosts, port } = this.#port;
     const pool = new ConnectionPool(this.#withEndpoint(transport), (input) => this.#onTransport(input));
@@ -274,7 +273,6 @@ export class BorderKeeper {
     const words = await this.seats.stand(stand);
     if (this.#border === border) this.#input({ kind: 'stood', connection, words });
   }
-
 
   /** Runs at most one inbound request per node at a time, leaving capacity for local work. The others wait in the log. */
   #workAll({ inboundRequests }: Sites): void {

@@ -37,7 +37,6 @@ export class FederationService implements Federation {
     return this.#port.sites() ?? NO_SITES;
   }
 
-
   /** `site.view?` */
   readonly onView = (): Uint8Array => {
     const { border } = this.#keeper;
@@ -75,7 +74,6 @@ export class FederationService implements Federation {
     if (gateway === undefined) throw new Fault('RN-MESH-019', 'the mesh has no leader at the moment, so it has no federation gateway');
     return gateway.self ? own(body, gateway.aid) : (await this.#port.call(gateway.aid, verb, body, ASK_MS)).slice();
   }
-
 
   async view(): Promise<FederationView> {
     const { seats, known, asked } = this.#sites;

@@ -26,7 +26,6 @@ export class SiteSigner {
     return this.#key;
   }
 
-
   /** `site.seat`: returns this voter's public site key. */
   readonly onKeyRequest = (): Uint8Array => this.#seat.publicKey.slice();
 
@@ -60,7 +59,6 @@ export class SiteSigner {
   #mustLead(from: string): void {
     if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from)) throw new Fault('RN-MESH-081', 'only the leader can sign for the mesh');
   }
-
 
   get #voters(): readonly string[] {
     return this.#port.nodes().flatMap(({ aid, voter }) => (voter ? [aid] : []));

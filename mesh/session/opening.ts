@@ -151,7 +151,6 @@ export class Opening {
     if (this.#stage === 'judging') this.#judged(verdict);
   }
 
-
   #expected(): number | undefined {
     if (this.#unproved !== null) return MESSAGE_TYPE.EST;
     switch (this.#stage) {
@@ -219,7 +218,6 @@ export class Opening {
     this.#stage = 'over';
     this.#session.rejected(decoded.message, sealed);
   }
-
 
   #onHello(frame: Frame, plaintext: Uint8Array): void {
     const hello = this.#decodeHello(plaintext);

@@ -116,7 +116,6 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#peerFrames;
   }
 
-
   /** Bytes arrived. */
   receive(bytes: Uint8Array, now: Millis): void {
     if (this.#state === 'closed') return;
@@ -302,7 +301,6 @@ export class Session implements SessionHandle, OpeningPort {
     return out;
   }
 
-
   /** Write one frame that is not chained. Returns its bytes: both HELLO frames are part of the prologue. */
   sendOpening(type: number, sequence: number, payload: Uint8Array, sealed: SealedChannel | null): Uint8Array {
     const fields = { type, flags: sealed === null ? 0 : FLAG.ENC, channel: CHANNEL.CONTROL, sequence };
@@ -339,7 +337,6 @@ export class Session implements SessionHandle, OpeningPort {
   rejected(reject: Reject, sealed: boolean): void {
     this.#end({ by: 'peer', code: reject.code, why: `the peer refused: ${reject.code}`, reject: { ...reject, sealed } }, true);
   }
-
 
   #isClosed(): boolean {
     return this.#state === 'closed';

@@ -72,7 +72,11 @@ test('a container finds a service by name', async () => {
 
 test('no request fails during an update', async () => {
   const load = sh('until [ -e /root/stop ]; do curl -fsS -m 20 --rate 20/s "http://web.local/?[1-20]" 2>&1 || echo failed; done | sort -u', 'client');
-  await sh(`robonet service update web -- ${server('two')}`).finally(() => sh('sleep 2; touch /root/stop', 'client'));
+  try {
+    await sh(`robonet service update web -- ${server('two')}`);
+  } finally {
+    await sh('sleep 2; touch /root/stop', 'client');
+  }
   expect(await load).toBe('one\ntwo');
   await expectNobodyQuarantined(lan);
 });

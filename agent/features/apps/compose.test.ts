@@ -241,7 +241,7 @@ describe('any file', () => {
 
   test('passes a quoted value from .env on unchanged', () => {
     fc.assert(
-      fc.property(fc.string({ unit: fc.constantFrom(...'a $#"\'\\\n{}=é'), minLength: 1 }), (text) => {
+      fc.property(fc.string({ unit: fc.constantFrom(...'a $#"\'\\\n{}=é'.split('')), minLength: 1 }), (text) => {
         const quoted = text.replace(/["\\$]/g, '\\$&');
         expect(read({ 'compose.yaml': web('environment: [A=$A]'), '.env': `A="${quoted}"\n` }).app.privateValues.get('A')).toBe(text);
       }),
@@ -252,7 +252,7 @@ describe('any file', () => {
   test('survives damage to its text', () => {
     const text = web('command: ["a", \'b\']', 'environment: &e', '  A: ${B:-c}', 'labels: *e', 'ports:', '  - 80:80');
     fc.assert(
-      fc.property(fc.nat(text.length), fc.nat(3), fc.string({ unit: fc.constantFrom(...'"\'[]{}:#*&!<$\n\t -'), maxLength: 3 }), (at, cut, typed) => {
+      fc.property(fc.nat(text.length), fc.nat(3), fc.string({ unit: fc.constantFrom(...'"\'[]{}:#*&!<$\n\t -'.split('')), maxLength: 3 }), (at, cut, typed) => {
         const { app, errors } = read(text.slice(0, at) + typed + text.slice(at + cut));
         expect(app === undefined).toBe(errors.length > 0);
       }),

@@ -80,7 +80,8 @@ const restore: VerbSpec = {
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
     if (invocation.text('from') !== undefined) return (await import('./restore-command.ts')).restoreBackup(invocation, context);
-    if (invocation.number('generation') !== undefined || invocation.flag('missing')) throw new Fault('RN-CLI-001', '--generation and --missing need --from FOLDER');
+    if (invocation.number('generation') !== undefined || invocation.flag('missing'))
+      throw new Fault('RN-CLI-001', '--generation and --missing need --from FOLDER');
     const time = invocation.number('asOf');
     if (time !== undefined) return (await import('#agent/features/objects/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');

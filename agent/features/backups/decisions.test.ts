@@ -4,7 +4,8 @@ import { whyUnmounted } from './disk.ts';
 import { dueForVerification, expired } from './generations.ts';
 import { problemOf } from './report.ts';
 
-const FSTAB = '# UUID=1 /srv/old ext4\nPARTUUID=2 / ext4 defaults 0 1\r\n  UUID=3\t/srv/my\\040disk/ ext4 nofail 0 2\n/data /srv/bound none bind 0 0\n/swap none swap sw\n';
+const FSTAB =
+  '# UUID=1 /srv/old ext4\nPARTUUID=2 / ext4 defaults 0 1\r\n  UUID=3\t/srv/my\\040disk/ ext4 nofail 0 2\n/data /srv/bound none bind 0 0\n/swap none swap sw\n';
 
 test.each([
   ['/home/pi/backup', '/', {}, undefined],

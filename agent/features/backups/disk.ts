@@ -52,7 +52,9 @@ export function whyUnmounted({ path, mountPoint }: Place, expected: Expectation)
   const listed = mountPointsOf(expected.fstab).find(isAbsent);
   if (listed !== undefined) return `/etc/fstab lists a disk at ${listed}, and it is not mounted`;
   const isSuspect = expected.isScheduled && mountPoint === '/';
-  const isInMountFolder = MOUNT_FOLDERS.some((folder) => isInside(path, folder) && isInside(folder, mountPoint) && (mountPoint === '/' || folder === '/run/media'));
+  const isInMountFolder = MOUNT_FOLDERS.some(
+    (folder) => isInside(path, folder) && isInside(folder, mountPoint) && (mountPoint === '/' || folder === '/run/media'),
+  );
   return isSuspect || (isInMountFolder && (expected.isNew || expected.isScheduled)) ? `no disk is mounted at or above ${path}` : undefined;
 }
 

@@ -57,7 +57,9 @@ export function expired(oldestFirst: readonly GenerationHead[], keep: number): n
 export function dueForVerification(files: readonly Entry[], cursor: string, budgetBytes: number): Entry[] {
   const sorted = files.toSorted((a, b) => (a.version < b.version ? -1 : 1));
   let left = budgetBytes;
-  return [...sorted.filter(({ version }) => version > cursor), ...sorted.filter(({ version }) => version <= cursor)].filter(({ size }) => (left -= size) + size > 0);
+  return [...sorted.filter(({ version }) => version > cursor), ...sorted.filter(({ version }) => version <= cursor)].filter(
+    ({ size }) => (left -= size) + size > 0,
+  );
 }
 
 export function totalBytes(entries: readonly Entry[]): number {

@@ -34,11 +34,15 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       formatBytes(bytes),
       missing === 0 ? state : `${missing} not copied`,
     ]);
-    return table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
+    table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
+    return undefined;
   }
   const [backups, now] = [await clientFor(invocation).call('backups.list', {}), Date.now()];
   output.document('store-backups', { backups });
-  if (backups.length === 0) return output.note('no backup is known; make one with `robonet store backup FOLDER`');
+  if (backups.length === 0) {
+    output.note('no backup is known; make one with `robonet store backup FOLDER`');
+    return undefined;
+  }
   const rows = backups.map((backup) => [
     backup.host,
     backup.path,

@@ -53,7 +53,13 @@ export class Registry {
       schedule:
         planned === undefined
           ? null
-          : { everyMs: planned.everyMs, keep: planned.keep, author: describePrincipal(planned.author), since: planned.author.at, ended: this.whyEnded(planned) },
+          : {
+              everyMs: planned.everyMs,
+              keep: planned.keep,
+              author: describePrincipal(planned.author),
+              since: planned.author.at,
+              ended: this.whyEnded(planned),
+            },
       lastGood: last?.lastGood ?? null,
       lastFailure: last?.lastFailure ?? null,
     };
@@ -93,7 +99,9 @@ export class Registry {
     const ended = this.whyEnded(value);
     if (ended !== null) throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
     if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
-      throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, { next: 'End one with `robonet store backup FOLDER --on NODE --off`.' });
+      throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
+        next: 'End one with `robonet store backup FOLDER --on NODE --off`.',
+      });
     if (isDryRun) return null;
     const reason = `back up the store to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
     return (await this.#platform.store.requestApproval({ writes: [{ kind: 'put', key: SCHEDULES + keyOf(value), value }] }, reason)).request;

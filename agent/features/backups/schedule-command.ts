@@ -31,7 +31,8 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     if (dryRun) return sayWould(context, `end the backups to ${path}`);
     await approved(client, { request, value: null }, context);
     output.document('store-backups', { backups: await client.call('backups.list', {}) });
-    return output.line(printable(`ended the backups to ${path}; its files stay`));
+    output.line(printable(`ended the backups to ${path}; its files stay`));
+    return undefined;
   }
   if (node === undefined) throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
   const before = await client.call('backups.list', {});
@@ -57,9 +58,13 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
     return EXIT.failed;
   }
-  if (result?.lastGood == null) return output.line(printable(`${node} has not finished the run yet; \`robonet store backups\` will show its result`));
+  if (result?.lastGood == null) {
+    output.line(printable(`${node} has not finished the run yet; \`robonet store backups\` will show its result`));
+    return undefined;
+  }
   const { generation, objects, bytes } = result.lastGood;
-  return output.line(`generation ${generation} is complete: ${counted(objects, 'object')} (${formatBytes(bytes)})`);
+  output.line(`generation ${generation} is complete: ${counted(objects, 'object')} (${formatBytes(bytes)})`);
+  return undefined;
 }
 
 async function nextResult(client: AgentClient, path: string, before: readonly Destination[], signal: AbortSignal): Promise<Destination | undefined> {

@@ -34,7 +34,7 @@ async function ollama(request, response) {
 }
 
 beforeAll(async () => {
-  server = createServer(ollama).listen(0, '127.0.0.1');
+  server = createServer((request, response) => void ollama(request, response)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   url = `127.0.0.1:${server.address().port}`;
   mesh = await startAgents(['a']);

@@ -33,7 +33,10 @@ export class MulticastNames {
     const opened = wanted.filter(({ address }) => !this.#links.has(address)).map((lan) => this.#open(lan));
     this.#assign();
     if (isUsed) this.#timer ??= setInterval(() => this.#links.forEach(({ responder }) => responder.tick(performance.now())), TICK_MS).unref();
-    else this.#timer = void clearInterval(this.#timer);
+    else {
+      clearInterval(this.#timer);
+      this.#timer = undefined;
+    }
     await Promise.all(opened);
   }
 

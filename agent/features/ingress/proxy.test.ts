@@ -36,7 +36,7 @@ async function proxyFor(servers, isLocal) {
 }
 
 test('an upload arrives whole, with forwarded headers that the client cannot choose', async () => {
-  const backend = createServer(async (got, response) => response.end(JSON.stringify({ ...got.headers, length: (await text(got)).length })));
+  const backend = createServer((got, response) => void text(got).then(({ length }) => response.end(JSON.stringify({ ...got.headers, length }))));
   const { ask } = await proxyFor([backend]);
   const headers = { 'x-forwarded-for': '8.8.8.8', forwarded: 'for=8.8.8.8', 'transfer-encoding': 'chunked' };
   const seen = JSON.parse((await ask({ method: 'PUT', headers }, Buffer.alloc(20e6))).slice(4));
@@ -49,7 +49,7 @@ test('an upload arrives whole, with forwarded headers that the client cannot cho
 test('a GET is repeated, and a POST only if no replica has received it', async () => {
   let posts = 0;
   const broken = createServer((got) => ((posts += Number(got.method === 'POST')), got.socket.destroy()));
-  const working = () => createServer(async (got, response) => response.end(`ok${await text(got)}`));
+  const working = () => createServer((got, response) => void text(got).then((body) => response.end(`ok${body}`)));
   const first = await proxyFor([working(), broken]);
   expect([await first.ask({ method: 'POST' }, '!'), posts]).toEqual([expect.stringMatching(/^502/), 1]);
   for (let count = 0; count < 4; count += 1) expect(await first.ask()).toBe('200 ok');

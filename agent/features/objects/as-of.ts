@@ -54,7 +54,9 @@ export async function restoreAsOf(invocation: Invocation, context: VerbContext, 
     return sayWould(context, ...would, ...gone.map((object) => `delete ${object.name}`));
   }
   const report = await transfer(context, objects, false, async (object) =>
-    isCurrent(object) ? undefined : ((await client.call('objects.restore', { name: object.name, version: object.version, acceptRisk }, patient(context))).object ?? object),
+    isCurrent(object)
+      ? undefined
+      : ((await client.call('objects.restore', { name: object.name, version: object.version, acceptRisk }, patient(context))).object ?? object),
   );
   if (gone.length > 0 && report.failed.length === 0) {
     await removeObjects(client, gone, acceptRisk, context);

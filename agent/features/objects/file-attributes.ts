@@ -23,7 +23,11 @@ type Local = Pick<Stats, 'mode' | 'mtimeMs'>;
 export function metadataOf(stats: Local, parents: readonly Local[] = [], sequence?: number): Record<string, string> {
   const fields = ({ mode, mtimeMs }: Local): { mode: string; mtime: string } => ({ mode: mode.toString(8), mtime: (mtimeMs / 1_000).toFixed(6) });
   const folders = parents.slice(0, PARENTS_MAX).map((parent) => Object.values(fields(parent)).join(' '));
-  return { ...fields(stats), ...(folders.length === 0 ? {} : { folders: folders.join(',') }), ...(sequence === undefined ? {} : { sequence: String(sequence) }) };
+  return {
+    ...fields(stats),
+    ...(folders.length === 0 ? {} : { folders: folders.join(',') }),
+    ...(sequence === undefined ? {} : { sequence: String(sequence) }),
+  };
 }
 
 const sequenceOf = ({ metadata }: Described): number => Number(metadata['sequence']) || 0;

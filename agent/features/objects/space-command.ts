@@ -89,7 +89,10 @@ export async function purged(invocation: Invocation, context: VerbContext): Prom
     formatRelative(Math.min(purgedAt, Date.now()), Date.now()),
     printable(purgedBy),
   ]);
-  if (rows.length === 0) return output.note('no purged versions are held');
+  if (rows.length === 0) {
+    output.note('no purged versions are held');
+    return undefined;
+  }
   const columns = [{ heading: 'NAME' }, { heading: 'VERSION' }, { heading: 'SIZE', align: 'right' } as const, { heading: 'PURGED' }, { heading: 'BY' }];
   output.line(renderTable(columns, rows, output.palette.dim).join('\n'));
   output.note('an admin can bring them back with `robonet store restore NAME`, or free them with `robonet store prune --purged`');

@@ -9,7 +9,8 @@ export const transferVerbs: readonly VerbSpec[] = [
   {
     name: 'put',
     summary: 'store a file, a folder or standard input',
-    description: 'A folder keeps its links, empty folders, modes and dates. Run it again to resume: unchanged files and finished parts of a large file are skipped.',
+    description:
+      'A folder keeps its links, empty folders, modes and dates. Run it again to resume: unchanged files and finished parts of a large file are skipped.',
     arguments: [
       { form: '<file>', text: 'a file or folder, or - for standard input' },
       { form: '[name]', text: "default: the file's name; with a final / it is appended" },

@@ -83,13 +83,15 @@ function readForm(source: IncomingMessage): Promise<{ readonly fields: Form; rea
       file?.destroy(malformed);
       reject(malformed);
     };
-    parser.on('field', (name: string | undefined = '', value: string) => {
+    parser.on('field', (sentName: string | undefined, value: string) => {
+      const name = sentName ?? '';
       if (file !== undefined) return;
       length += name.length + value.length + 1;
       if (length > LIMITS.formBytesMax) fail();
       else fields.set(name.toLowerCase(), value);
     });
-    parser.on('file', (_name: string, stream: BusboyFileStream, filename: string | undefined = '') => {
+    parser.on('file', (_name: string, stream: BusboyFileStream, sentFilename: string | undefined) => {
+      const filename = sentFilename ?? '';
       // Whoever reads the file gets its error.
       stream.on('error', () => undefined);
       if (file !== undefined) return void stream.resume();

@@ -44,15 +44,13 @@ export async function updateService(invocation: Invocation, context: VerbContext
   if (base === null) throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, { next: 'Give the new command or options instead.' });
   // A rollback keeps the volumes, which hold the data.
   const volumes = spec.volumes === undefined ? base.volumes : { ...base.volumes, ...spec.volumes };
-  const kept = invocation
-    .texts('unset')
-    .reduce<ServiceSpec>(without, {
-      ...base,
-      replicas: spec.replicas,
-      volumes,
-      publish: spec.publish,
-      ...(invocation.flag('restart') ? { generation: revision } : {}),
-    });
+  const kept = invocation.texts('unset').reduce<ServiceSpec>(without, {
+    ...base,
+    replicas: spec.replicas,
+    volumes,
+    publish: spec.publish,
+    ...(invocation.flag('restart') ? { generation: revision } : {}),
+  });
   return deploy(invocation, context, withOptions(kept, invocation), revision);
 }
 

@@ -55,7 +55,11 @@ export class Nodes {
   demandOf(name: string): Demand | undefined {
     const spec = this.#records.definitions.local.get(name)?.value.spec;
     if (spec === undefined || !hasVolumes(spec)) return undefined;
-    const obstaclesOf = (node: NodeView): readonly string[] => [...this.#eligibility(node, spec).obstacles, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec)];
+    const obstaclesOf = (node: NodeView): readonly string[] => [
+      ...this.#eligibility(node, spec).obstacles,
+      ...containerObstacles(node, spec),
+      ...this.#portConflicts(node.aid, name, spec),
+    ];
     return {
       volumes: spec.volumes ?? {},
       isRunning: spec.replicas > 0,

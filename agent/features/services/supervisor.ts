@@ -24,7 +24,8 @@ export function supervisorOf(platform: Platform, publisher: Publisher): Supervis
   return {
     ...services,
     prepare: async (assignment) => void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
-    start: (assignment, secrets, volumes) => services.start({ ...workloadOf(assignment, secrets), volumes, group: groups.get(assignment), hosts: publisher.hosts() }),
+    start: (assignment, secrets, volumes) =>
+      services.start({ ...workloadOf(assignment, secrets), volumes, group: groups.get(assignment), hosts: publisher.hosts() }),
     stop: (name) => publisher.drain(name).then(() => services.stop(name)),
     exec: (assignment, secrets, command, timeoutMs) => services.exec(workloadOf(assignment, secrets), command, timeoutMs),
   };

@@ -48,7 +48,11 @@ export class HttpEndpoint {
   #queue: Promise<unknown> = Promise.resolve();
 
   /** `load` runs only when the endpoint is enabled, so import hono and the handlers there. */
-  constructor(platform: Pick<Platform, 'authority' | 'directory' | 'state' | 'log'>, name: string, load: () => Promise<EndpointApplication> | EndpointApplication) {
+  constructor(
+    platform: Pick<Platform, 'authority' | 'directory' | 'state' | 'log'>,
+    name: string,
+    load: () => Promise<EndpointApplication> | EndpointApplication,
+  ) {
     this.#platform = platform;
     this.#name = name;
     this.#file = platform.state.file({ name: basename(endpointFile(platform.directory, name)) });

@@ -186,7 +186,6 @@ export class ApprovalRequests {
     return `this command needs ${needed} of ${voters} voters${without}; ${up.length} can be reached now`;
   }
 
-
   /** On the leader, handles a member's signed request. */
   submit(id: number, body: Uint8Array, mesh: MeshState): void {
     const entry = decodeRequestEntry(this.#node.crypto, body);
@@ -214,7 +213,6 @@ export class ApprovalRequests {
       this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES.request, body: encodeRequestEntry(entry) }, done);
     });
   }
-
 
   #onApproved(effects: readonly ApprovalEffect[], decided: readonly EntryEffect[]): void {
     for (const effect of effects) {

@@ -117,7 +117,6 @@ export class Approver {
     this.#propose(mesh);
   }
 
-
   #speak(state: RequestState, mesh: MeshState): void {
     const { self } = this.#node;
     const { electorate } = mesh;
@@ -207,7 +206,6 @@ export class Approver {
     this.#node.fx.reply({ id, kind: 'done', value: hex(found.request.id) });
   }
 
-
   #decisionsOn(state: RequestState, mesh: MeshState): readonly Decision[] {
     return this.#collector.of(state, mesh.electorate);
   }
@@ -263,7 +261,6 @@ export class Approver {
   #reasons({ decided }: RequestState): string {
     return (decided?.set.decisions ?? []).map(({ voter, why }) => `${this.#node.nameOf(aidText(voter))}${why === '' ? '' : ` (${why})`}`).join(', ');
   }
-
 
   #tell(effect: ApprovalEffect, mesh: MeshState): void {
     if (effect.kind === 'void') return this.#node.event('LEDGER_IGNORED', 'warning', `a log entry (${effect.entry}) had no effect: ${effect.why}`, null, null);

@@ -67,7 +67,6 @@ export class KeyRotations {
     });
   }
 
-
   /** Records a key log proved in a handshake, and closes older sessions that use a replaced key. */
   onProved(session: Session, { text, established, boot }: PeerIdentity): void {
     const peer = this.#node.peers.get(text);
@@ -205,7 +204,6 @@ export class KeyRotations {
     this.#node.touched.add(session);
   }
 
-
   /** Announces this node's persisted rotation to all peers, then starts a new incarnation (H-12). */
   announce(event: SignedObject, number: number): void {
     for (const { session, lobby } of [...this.#node.contexts.values()]) {
@@ -264,7 +262,6 @@ export class KeyRotations {
     };
     this.#node.fx.reply({ id, kind: 'done', value });
   }
-
 
   /**
    * Commits the rotations that are missing from the ledger when this node becomes leader. Its own come first, because its other entries are verified with them.

@@ -65,7 +65,6 @@ export class Rpc {
     });
   }
 
-
   /** Sends a request to a peer. The response is an effect with this id. */
   ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
     const peer = this.#node.peers.get(who) ?? this.#node.findPeer(who);
@@ -102,7 +101,6 @@ export class Rpc {
 
     this.#node.fx.answer({ id: request, record, start: answer.start, end: answer.end });
   }
-
 
   onCall(session: Session, peer: Peer, { id, method, start, end }: ReqInPlace, record: Uint8Array): void {
     peer.usedAt = this.#node.now.mono;

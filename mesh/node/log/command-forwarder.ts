@@ -68,7 +68,6 @@ export class CommandForwarder {
     deps.replica.advanced.on((mesh) => this.#onLeaderHeard(mesh));
   }
 
-
   /** Forwards a command to the voter that runs it. */
   forward(id: number, command: GovernedCommand, mesh: MeshState): void {
     if (!this.#deps.proposals.hasQuorum(mesh)) {
@@ -216,7 +215,6 @@ export class CommandForwarder {
     } else this.#answer(id, { code: isFaultCode(code) ? code : 'RN-MESH-030', text });
     return true;
   }
-
 
   /** On the voter, handles a forwarded command. */
   #onCall(session: Session, peer: Peer, wireId: number, body: Uint8Array): void {

@@ -200,7 +200,6 @@ export class Proposals {
       : `only ${this.#node.nameOf(leader)} can commit this change`;
   }
 
-
   #onCommitted({ key, term }: LogEntry, refused: string | undefined): void {
     if (this.#waiting.size === 0) return;
     this.#settle(key, refused === undefined ? undefined : forbidden(refused));

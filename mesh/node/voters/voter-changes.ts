@@ -88,7 +88,6 @@ export class VoterChanges {
     this.#deps.requests.order(id, { operation, args, targets: [aid] }, { aid: text, name, fingerprint });
   }
 
-
   /** After an approved voter change, the leader updates the Raft configuration. */
   #onApproved(effects: readonly ApprovalEffect[]): void {
     const isOurs = effects.some((effect) => effect.kind === 'done' && OURS.has(effect.state.order.operation));
