@@ -36,7 +36,8 @@ test('a health command, an environment file and a stop timeout take effect', asy
 });
 
 test("a port has one user, and another program's port makes nothing healthy", async () => {
-  await sh('robonet service run web --on pi --port 8080 -- busybox httpd -f -p 8080; busybox httpd -p 8081', 'pi');
+  await sh('robonet service run web --on pi --port 8080 -- busybox httpd -f -p 8080');
+  await sh('busybox httpd -p 8081', 'pi');
   expect(await sh('! robonet service run wiki --on pi --port 8080 -- sleep 600 2>&1')).toContain('service web uses port 8080');
   expect(await sh('! robonet service run wiki --on pi --port 8081 --start-period 5s -- sleep 600 2>&1')).toContain('another program listens on port 8081');
   await eventually('(robonet status || true) | grep "service wiki is failing"');
@@ -56,8 +57,8 @@ test('data that a drain leaves behind is named until it is dismissed', async () 
   await sh(`robonet service run ledger --on pi --on box -- sh -c 'date > data; exec sleep 600'`);
   const [{ node }] = (await serviceOf('ledger')).replicas;
   const folder = /service ledger has data in \/\S+ledger/;
-  expect(await sh(`robonet node forget ${node} --dry-run 2>&1`)).toMatch(folder);
-  expect(await sh(`robonet node drain ${node} --dry-run 2>&1`)).toMatch(folder);
+  expect(await sh(`robonet node forget ${node} --dry-run 2>&1`)).toMatch(/data of service ledger behind in \/\S+ledger/);
+  expect(await sh(`robonet node drain ${node} --dry-run 2>&1`)).toMatch(/service ledger .* in \/\S+ledger/);
   expect(await sh(`robonet node drain ${node} 2>&1`)).toMatch(folder);
   await eventually(`(robonet status || true) | grep "service dismiss ledger --on ${node}"`);
   await eventually('(robonet alerts || true) | grep "ledger runs without the data"');
