@@ -19,7 +19,8 @@ while :; do at=$(date +%s%3N); sqlite3 -cmd '.timeout 5000' data/db "pragma sync
 const acknowledged = async (host) => (await sh('cat /var/lib/robonet-services/db/acknowledged', host)).split('\n').map(Number);
 
 async function exported(options = '') {
-  const query = `sqlite3 db 'pragma integrity_check; select at from commits'`;
+  // The oldest snapshot can be from before the client made its table.
+  const query = `sqlite3 db 'pragma integrity_check; create table if not exists commits(at); select at from commits'`;
   const [integrity, ...rows] = (await sh(`cd $(mktemp -d); robonet volume export db/data - ${options} | tar x; ${query}`, 'keeper')).split('\n');
   expect(integrity).toBe('ok');
   return new Set(rows.map(Number));
