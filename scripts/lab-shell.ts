@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { appsTree, cloudInitTree, speechTree } from '#test/lan/lab/base-tree.ts';
+import { debianImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 
 const argv = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
@@ -12,7 +13,7 @@ if (argv.length === 0) {
   process.stderr.write('usage: node scripts/lab-shell.ts -- COMMAND [ARGUMENT…]\n');
   process.exitCode = 64;
 } else {
-  // The full LAN suite needs this tree, and there is no package mirror inside.
-  if (argv.includes('lan*') && process.getuid?.() === 0) for (const tree of [appsTree, cloudInitTree, speechTree]) await tree();
+  // The full LAN suite needs these, and there is no package mirror inside.
+  if (argv.includes('lan*') && process.getuid?.() === 0) for (const tree of [appsTree, cloudInitTree, speechTree, debianImages]) await tree();
   process.exitCode = await runOuterNamespace(argv, spawn);
 }

@@ -1,7 +1,7 @@
 # Miniflux, a feed reader, with PostgreSQL. Put DB_PASSWORD=… and ADMIN_PASSWORD=… into .env, then run `robonet app up`.
 services:
   web:
-    image: docker.io/miniflux/miniflux:latest
+    image: ${REGISTRY:-docker.io}/miniflux/miniflux:latest
     restart: unless-stopped
     ports:
       - 8080:8080
@@ -16,7 +16,7 @@ services:
         condition: service_healthy
 
   db:
-    image: docker.io/library/postgres:17-alpine
+    image: ${REGISTRY:-docker.io}/library/postgres:17-alpine
     restart: unless-stopped
     environment:
       POSTGRES_USER: feeds

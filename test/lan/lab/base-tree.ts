@@ -24,25 +24,32 @@ export const labPasswords = { pi: 'raspberry', root: 'toor' } as const;
 export async function baseTree(progress: (text: string) => void = () => undefined, extraPackages: readonly string[] = []): Promise<string> {
   const packages = [...PACKAGES, ...extraPackages];
   const suite = labSuite();
+  return cachedFolder('base', [RECIPE, suite, packages], async (folder) => {
+    progress(`building the blank ${suite} tree for lab hosts (once, about 20 s)`);
+    await bootstrap(suite, folder, packages);
+    await customize(folder);
+  });
+}
+
+/** The folder that `build` makes, kept until `recipe` changes. */
+export async function cachedFolder(kind: string, recipe: readonly unknown[], build: (folder: string) => Promise<void>): Promise<string> {
   const key = createHash('sha256')
-    .update(JSON.stringify([RECIPE, suite, packages, process.arch]))
+    .update(JSON.stringify([...recipe, process.arch]))
     .digest('hex')
     .slice(0, 16);
   const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'robonet', 'lab');
-  const tree = join(cache, `base-${key}`);
-  if (existsSync(tree)) return tree;
+  const folder = join(cache, `${kind}-${key}`);
+  if (existsSync(folder)) return folder;
   await mkdir(cache, { recursive: true });
   const unfinished = join(cache, `unfinished-${process.pid}-${key}`);
-  progress(`building the blank ${suite} tree for lab hosts (once, about 20 s)`);
   try {
-    await bootstrap(suite, unfinished, packages);
-    await customize(unfinished);
-    await rename(unfinished, tree);
+    await build(unfinished);
+    await rename(unfinished, folder);
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
-    if (!existsSync(tree)) throw error;
+    if (!existsSync(folder)) throw error;
   }
-  return tree;
+  return folder;
 }
 
 /** The tree for hosts that run cloud-init. The first call needs the package mirror, so it must come from outside the lab. */
@@ -56,9 +63,9 @@ export function speechTree(): Promise<string> {
 }
 
 /** The tree of `full` hosts: a container engine, btrfs and network tools. Like `cloudInitTree`, it must first be built outside the lab. */
-export function appsTree(): Promise<string> {
+export function appsTree(extraPackages: readonly string[] = []): Promise<string> {
   const containers = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'uidmap'];
-  return baseTree(undefined, [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox']);
+  return baseTree(undefined, [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox', ...extraPackages]);
 }
 
 /** The tree of virtual machines, which need a kernel. Like `cloudInitTree`, it must first be built outside the lab. */
@@ -73,7 +80,8 @@ function labSuite(): string {
   return suite;
 }
 
-async function bootstrap(suite: string, target: string, packages: readonly string[]): Promise<void> {
+/** Installs the packages into `target`. The variant `extract` only unpacks them and their dependencies. */
+export async function bootstrap(suite: string, target: string, packages: readonly string[], variant: 'minbase' | 'extract' = 'minbase'): Promise<void> {
   const sources = await debianSources(suite);
   const config = await runChecked(['apt-config', 'dump', '--no-empty', '--format', '%f "%v";%n', 'Acquire']);
   const passedOn = config.stdout.split('\n').filter((line) => /^Acquire::(Check-|https?::|Retries)/.test(line));
@@ -83,7 +91,7 @@ async function bootstrap(suite: string, target: string, packages: readonly strin
     '--mount',
     'mmdebstrap',
     '--mode=root',
-    '--variant=minbase',
+    `--variant=${variant}`,
     `--include=${packages.join(',')}`,
     '--aptopt=APT::Install-Recommends "false"',
   ];
