@@ -1,13 +1,13 @@
 /** Writes objects below a local folder. No stored name or link makes it write anywhere else. */
-import { createHash } from 'node:crypto';
-import { constants, createReadStream, type Stats } from 'node:fs';
-import { chmod, lutimes, mkdir, open, readlink, rename, rm, symlink, utimes } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { chmod, lutimes, mkdir, open, rename, rm, symlink, utimes } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
+import { hasContentOf } from './etag.ts';
 import { type Attributes, attributesOf, isLink, isSameTime } from './file-attributes.ts';
 import { bytesOf, statIfExists } from './local-path.ts';
 import type { Advance } from './transfer.ts';
@@ -58,7 +58,10 @@ export function mtimeOf(object: ObjectInfo): number {
   return attributesOf(object).mtimeMs ?? object.storedAt;
 }
 
-/** `current` goes by size and time. `newer` is a local file that a download would destroy, also after an edit that kept its date. */
+/**
+ * `current` goes by size and time, or else by content, because FAT and exFAT round times. `newer` is a local file that a download would
+ * destroy, also after an edit that kept its date.
+ */
 export async function compare(path: string, object: ObjectInfo): Promise<'current' | 'newer' | 'outdated'> {
   const found = await statIfExists(path);
   if (found === undefined) return 'outdated';
@@ -66,20 +69,21 @@ export async function compare(path: string, object: ObjectInfo): Promise<'curren
     throw new Fault(errors['RN-OBJECT-006'], `${path} is not a regular file`, { next: 'Choose another path, or - for standard output.' });
   const isAlike = found.isSymbolicLink() === isLink(object) && found.size === object.size;
   if (isSameTime(mtimeOf(object), found.mtimeMs)) return isAlike ? 'current' : 'newer';
-  return found.mtimeMs < mtimeOf(object) || (isAlike && (await md5Of(path, found)) === object.etag) ? 'outdated' : 'newer';
+  if (isAlike && (await hasContentOf(bytesOf(path), object).catch(ignoreUnreadable))) return 'current';
+  return found.mtimeMs < mtimeOf(object) ? 'outdated' : 'newer';
 }
 
-async function md5Of(path: string, stats: Stats): Promise<string> {
-  const hash = createHash('md5');
-  if (stats.isSymbolicLink()) hash.update(await readlink(bytesOf(path), 'buffer'));
-  else for await (const piece of createReadStream(bytesOf(path))) hash.update(piece as Buffer);
-  return hash.digest('hex');
+export function ignoreUnreadable(error: NodeJS.ErrnoException): false {
+  if (error.code !== 'EACCES') throw error;
+  return false;
 }
 
 /** For a file whose content is current. */
-export async function updateMode(path: string, object: ObjectInfo): Promise<void> {
+export async function updateAttributes(path: string, object: ObjectInfo): Promise<void> {
   const [found, { mode }] = [await statIfExists(path), attributesOf(object)];
-  if (found?.isFile() === true && mode !== undefined && ((found.mode ^ mode) & FILE_MODE_BITS) !== 0)
+  if (found === undefined) return;
+  if (!isSameTime(mtimeOf(object), found.mtimeMs)) await lutimes(bytesOf(path), new Date(), timeOf(mtimeOf(object))).catch(ignoreUnsupported);
+  if (found.isFile() && mode !== undefined && ((found.mode ^ mode) & FILE_MODE_BITS) !== 0)
     await chmod(bytesOf(path), mode & FILE_MODE_BITS).catch(ignoreUnsupported);
 }
 
@@ -123,12 +127,17 @@ export async function download(object: ObjectInfo, path: string, { client, signa
     const offset = (await file.stat()).size;
     advance(offset);
     // Writes by position, because another command may be downloading the same version into this file.
-    let position = offset;
-    for await (const piece of client.stream('objects.get', { name, version, offset }, { signal })) {
-      for (let at = 0; at < piece.length;) at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten;
-      position += piece.length;
-      advance(piece.length);
-    }
+    const fill = async (start: number, end: number, count: Advance): Promise<void> => {
+      let position = start;
+      for await (const piece of client.stream('objects.get', { name, version, offset: start, length: end - start }, { signal })) {
+        for (let at = 0; at < piece.length;) at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten;
+        position += piece.length;
+        count(piece.length);
+      }
+    };
+    await fill(offset, size, advance);
+    // A power cut or a pulled disk can leave a partial file with the right length and the wrong bytes.
+    if (offset > 0 && !(await hasContentOf(partial, object))) await fill(0, offset, () => undefined);
     await file.utimes(new Date(), timeOf(mtimeOf(object)));
     await file.sync();
     await beforeReplacing();

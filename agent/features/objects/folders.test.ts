@@ -3,10 +3,23 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
 import { objectName } from './contract.ts';
+import { hasContentOf } from './etag.ts';
 import { bytesOf, encodePath } from './local-path.ts';
+
+// Below a folder named exfat, a path finds an existing entry whatever its case.
+vi.mock('node:fs/promises', async (original) => {
+  const real = await original();
+  const find = (folder, part) => (existsSync(folder) && readdirSync(folder).find((name) => name.toLowerCase() === part.toLowerCase())) || part;
+  const resolve = (given) => {
+    const [root, rest] = String(given).split('/exfat/');
+    return rest === undefined ? given : rest.split('/').reduce((folder, part) => join(folder, find(folder, part)), `${root}/exfat`);
+  };
+  const onePath = ['lstat', 'open', 'mkdir', 'readdir', 'utimes', 'chmod'].map((name) => [name, (first, ...rest) => real[name](resolve(first), ...rest)]);
+  return { ...real, ...Object.fromEntries(onePath), rename: (from, to) => real.rename(resolve(from), resolve(to)) };
+});
 
 let mesh, agent;
 beforeAll(async () => {
@@ -146,6 +159,35 @@ test('two downloads to one path at once leave the right content', async () => {
   await store('put', path('film'));
   await Promise.all([1, 2].map(() => store('get', 'film', path('film-copy'))));
   expect(readFileSync(path('film-copy')).equals(readFileSync(path('film')))).toBe(true);
+});
+
+test('a resumed download replaces damaged bytes, and keeps intact ones', async () => {
+  sh('mkdir resumed; head -c 34000000 /dev/urandom > large; head -c 90000 large > small');
+  for (const name of ['small', 'large']) {
+    const [object] = (await json('put', path(name))).done;
+    expect(await hasContentOf(Buffer.from(path(name)), object)).toBe(true);
+    sh(`head -c 50000 /dev/zero > resumed/.robonet-${object.version}.part`);
+    expect((await store('get', name, path('resumed'))).code).toBe(0);
+    expect(readFileSync(path(`resumed/${name}`)).equals(readFileSync(path(name)))).toBe(true);
+  }
+});
+
+test('names that a disk cannot tell apart do not overwrite each other', async () => {
+  sh('mkdir -p cased/{D,d} exfat; cd cased; echo upper > A.jpg; echo lower > a.jpg; echo first > D/x; echo second > d/x; echo other > d/y');
+  await store('put', path('cased'));
+  for (const flags of [[], ['--force']]) {
+    const { failed } = await json('get', 'cased', path('exfat'), ...flags);
+    expect(failed.map(({ name }) => name).sort()).toEqual(['cased/a.jpg', 'cased/d/x']);
+    expect(sh('cat exfat/A.jpg exfat/[Dd]/*')).toBe('upper\nfirst\nother\n');
+  }
+  expect((await json('get', 'cased', path('exact'))).done).toHaveLength(5);
+});
+
+test('a copy whose times were rounded is neither downloaded again nor left out of a mirror', async () => {
+  sh('mkdir fine; echo a > fine/stays; echo b > fine/goes; touch -d @1600000001.5 fine/*; cp -r fine coarse; touch -d @1600000000 coarse/*');
+  await store('put', path('fine'));
+  await store('rm', 'fine/goes');
+  expect(await json('get', 'fine', path('coarse'), '--mirror')).toMatchObject({ done: [], removed: [path('coarse/goes')] });
 });
 
 test('a mirror keeps a local file whose stored version has no copy left', async () => {

@@ -10,13 +10,26 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { stateAt } from './as-of.ts';
 import type { ObjectInfo } from './contract.ts';
-import { asidePath, checkFolders, compare, download, makeFolder, mtimeOf, safeParts, setFolderAttributes, updateMode } from './download.ts';
+import {
+  asidePath,
+  checkFolders,
+  compare,
+  download,
+  ignoreUnreadable,
+  makeFolder,
+  mtimeOf,
+  safeParts,
+  setFolderAttributes,
+  updateAttributes,
+} from './download.ts';
 import { notFound } from './engine/errors.ts';
+import { hasContentOf } from './etag.ts';
 import { type Attributes, folderAttributes, isFolderMarker, isLink, isSameTime } from './file-attributes.ts';
 import { bytesOf, encodePath, namesIn } from './local-path.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
 import { countFiles, refuseIfEmptied } from './mirror.ts';
 import { asFolder, historyUnder, objectsUnder } from './names.ts';
+import { SimilarNames } from './similar-names.ts';
 import { type Advance, finish, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
 
 interface Session {
@@ -89,13 +102,16 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     checkFolders(target, parts, isDryRun ? undefined : (depth): Attributes | undefined => folders.get(`${prefix}${parts.slice(0, depth).join('/')}/`));
   const isNew = (await stat(bytesOf(target)).catch(() => undefined)) === undefined;
   if (isNew && !isDryRun) await makeFolder(dirname(target), undefined).then(() => makeFolder(target, folders.get(prefix)));
+  const similar = new SimilarNames(objects.map(({ name }) => name));
   const getFile = async (object: ObjectInfo, advance: Advance): Promise<ObjectInfo | undefined> => {
     const parts = partsOf(object.name);
-    const path = join(await checkFolders(target, parts.slice(0, -1)), parts.at(-1) ?? '');
-    const state = await compare(path, object);
-    if (state !== 'current') return enter(parts.slice(0, -1)).then(() => write(session, object, path, state, advance));
-    if (!isDryRun) await updateMode(path, object);
-    return undefined;
+    return similar.guard(object.name, target, parts, async () => {
+      const path = join(await checkFolders(target, parts.slice(0, -1)), parts.at(-1) ?? '');
+      const state = await compare(path, object);
+      if (state !== 'current') return enter(parts.slice(0, -1)).then(() => write(session, object, path, state, advance));
+      if (!isDryRun) await updateAttributes(path, object);
+      return undefined;
+    });
   };
   const files = objects.filter((object) => !isFolderMarker(object) && !isLink(object));
   const report = await transfer(context, files, false, getFile);
@@ -157,10 +173,14 @@ async function mirrorDeletions(session: Session, prefix: string, objects: readon
   if (stats?.isDirectory() !== true) return [];
   const [tree, history] = await Promise.all([readTree({ path: target, name: prefix.slice(0, -1), stats }), historyUnder(client, prefix, context.signal)]);
   const names = new Set(objects.map(({ name }) => name));
-  const wasStored = ({ name, stats: { size, mtimeMs } }: LocalEntry): boolean =>
-    history.get(name)?.some((version) => !version.deleted && version.copies > 0 && version.size === size && isSameTime(mtimeOf(version), mtimeMs)) === true;
+  const wasStored = async ({ name, path, stats: { size, mtimeMs } }: LocalEntry): Promise<boolean> => {
+    for (const version of history.get(name)?.filter((each) => !each.deleted && each.copies > 0 && each.size === size) ?? [])
+      if (isSameTime(mtimeOf(version), mtimeMs) || (await hasContentOf(bytesOf(path), version).catch(ignoreUnreadable))) return true;
+    return false;
+  };
   const extra = tree.files.filter(({ name }) => !names.has(name));
-  const gone = new Set(extra.filter((file) => isForced || wasStored(file)));
+  const gone = new Set<LocalEntry>();
+  for (const file of extra) if (isForced || (await wasStored(file))) gone.add(file);
   if (!isForced && gone.size > 0) refuseIfEmptied(`"${prefix}"`, countFiles(objects), tree.files.length - extra.length + gone.size);
   for (const file of extra) if (!gone.has(file)) keep(session, file.path, file.path, `kept ${file.path}: the store has no copy of it; --force deletes it`);
   const parentsOf = (all: Iterable<string>): Set<string> =>
