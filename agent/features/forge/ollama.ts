@@ -75,7 +75,8 @@ export class Ollama {
     const { model = '', tools } = request;
     const messages = request.messages.map(nativeMessage);
     const bytes = textLength(request);
-    const context = this.#contexts.get(model) ?? Math.min(CONTEXT_TOKENS_MIN, this.#trained(model));
+    // A larger context that is loaded now may be another client's, and Ollama then reloads the model with its default.
+    const context = Math.min(this.#contexts.get(model) ?? Infinity, CONTEXT_TOKENS_MIN, this.#trained(model));
     // A token has at least one byte. The other half is left for the model's template.
     if (bytes < context / 2 && messages.every(({ images }) => images.length === 0)) return;
     const response = await this.#fetch('chat', { model, messages, tools, stream: false, truncate: false, options: { num_predict: 1 } }, signal).catch(

@@ -55,7 +55,7 @@ export async function* streamChat(
   const stalled = new AbortController();
   const watch = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
   const either = AbortSignal.any([signal, stalled.signal]);
-  let timer = watch(LIMITS.firstTokenMsMax);
+  let timer = watch(Math.max(LIMITS.firstTokenMsMax, stallMs));
   const calls = new Map<number, ToolCall>();
   let finishReason: string | undefined;
   let usage: Extract<AnswerPart, { kind: 'end' }>['usage'] = null;
