@@ -1,12 +1,15 @@
 /** The file systems that hold data, with their space and inodes. Reading never waits for a network or FUSE mount. */
-import { statfsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
+import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { runProbe } from './background-report.ts';
 import { isFileMount, type Mount, mountOf, type MountSource, readMounts } from './mounts.ts';
 
 const CACHE_MS = 2 * SECOND;
 const REMOTE_EVERY_MS = MINUTE;
-const REMOTE_TIMEOUT_MS = 10 * SECOND;
+/** Each time starts a unit. */
+const PRIVATE_EVERY_MS = 5 * MINUTE;
+const PROBE_TIMEOUT_MS = 10 * SECOND;
 const FILESYSTEMS_MAX = 64;
 
 const KERNEL_TYPES =
@@ -15,6 +18,15 @@ const KERNEL_TYPES =
 const LOCAL_TYPES = /^(ext[234]|xfs|btrfs|f2fs|zfs|bcachefs|vfat|exfat|ntfs3|hfsplus|jfs|ubifs|tmpfs|overlay|rootfs|squashfs|erofs|iso9660|autofs)$/;
 const SYSTEM_PLACES = /^\/(dev|proc|sys|run(?!\/media\/))(\/|$)/;
 const CONTAINER_PLACES = /\/(docker|containers|kubelet)\//;
+/** The agent's unit has no capabilities. This one may pass through any folder, and write nothing. */
+const PRIVATE_PROBE = [
+  'CapabilityBoundingSet=CAP_DAC_READ_SEARCH',
+  'NoNewPrivileges=yes',
+  'ProtectSystem=strict',
+  'ProtectHome=read-only',
+  'LogLevelMax=warning',
+  `RuntimeMaxSec=${String((2 * PROBE_TIMEOUT_MS) / SECOND)}`,
+];
 
 export interface Usage {
   readonly bytes: number;
@@ -26,7 +38,7 @@ export interface Usage {
   readonly freeInodes: number;
 }
 
-/** `pending`: a remote file system has not answered yet. */
+/** `pending`: the first measurement in the background has not ended. */
 export type Measurement = Usage | 'denied' | 'hung' | 'failed' | 'pending';
 
 export interface Filesystem {
@@ -94,19 +106,36 @@ function holdsData({ at, type, source }: Mount): boolean {
   return type !== 'tmpfs' || source.startsWith('/dev/') || !CONTAINER_PLACES.test(at);
 }
 
-/** Measures this machine. A remote file system is asked by a child process, because a hung call would hold one of the agent's four I/O threads. */
+/**
+ * Measures this machine. A remote file system is asked by a child process, because a hung call would hold one of the agent's four I/O
+ * threads. One below a private folder, such as a home or /media/USER, is asked by a short-lived unit.
+ */
 export function measureMachine(): Measure {
-  const remote = new Map<string, { last: Measurement; askedAt: number; isRunning: boolean }>();
+  const measureRemote = inBackground(REMOTE_EVERY_MS, (command) => command);
+  const measurePrivate = inBackground(PRIVATE_EVERY_MS, (command) =>
+    systemdRun({ description: 'measures a disk for roboNet', mode: 'attached', properties: PRIVATE_PROBE, command }),
+  );
   return (path, isRemote) => {
-    if (!isRemote) return measureLocal(path);
+    const measured = isRemote ? measureRemote(path) : measureLocal(path);
+    if (measured !== 'denied' || process.getuid?.() !== 0 || !existsSync('/run/systemd/system')) return measured;
+    const second = measurePrivate(path);
+    return second === 'failed' ? 'denied' : second;
+  };
+}
+
+/** Returns the last result at once, and runs `stat` again if that is too old. */
+function inBackground(everyMs: number, wrap: (command: readonly string[]) => readonly string[]): (path: string) => Measurement {
+  const entries = new Map<string, { last: Measurement; askedAt: number; isRunning: boolean }>();
+  return (path) => {
     const now = performance.now();
-    for (const [other, { askedAt, isRunning }] of remote) if (!isRunning && now - askedAt > 5 * REMOTE_EVERY_MS) remote.delete(other);
-    const entry = remote.get(path) ?? { last: 'pending', askedAt: -Infinity, isRunning: false };
-    remote.set(path, entry);
-    if (entry.isRunning) return now - entry.askedAt > REMOTE_TIMEOUT_MS ? 'hung' : entry.last;
-    if (now - entry.askedAt < REMOTE_EVERY_MS) return entry.last;
+    for (const [other, { askedAt, isRunning }] of entries) if (!isRunning && now - askedAt > 5 * everyMs) entries.delete(other);
+    const entry = entries.get(path) ?? { last: 'pending', askedAt: -Infinity, isRunning: false };
+    entries.set(path, entry);
+    if (entry.isRunning) return now - entry.askedAt > PROBE_TIMEOUT_MS ? 'hung' : entry.last;
+    if (now - entry.askedAt < everyMs) return entry.last;
     Object.assign(entry, { askedAt: now, isRunning: true });
-    runProbe('stat', ['-f', '-c', '%S %b %f %a %c %d', path], REMOTE_TIMEOUT_MS, (error, stdout, stderr) => {
+    const [program = '', ...words] = wrap(['stat', '-f', '-c', '%S %b %f %a %c %d', path]);
+    runProbe(program, words, PROBE_TIMEOUT_MS, (error, stdout, stderr) => {
       const [bsize = 0, blocks = 0, bfree = 0, bavail = 0, files = 0, ffree = 0] = stdout.split(' ').map(Number);
       const failure = error?.killed === true ? 'hung' : stderr.includes('Permission denied') ? 'denied' : 'failed';
       Object.assign(entry, { isRunning: false, last: error === null ? usageOf({ bsize, blocks, bfree, bavail, files, ffree }) : failure });
