@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { connectFirst, sendOutgoing } from './outgoing.ts';
+import { proxyFor } from './proxy-variables.ts';
 
 afterEach(() => void vi.useRealTimers().unstubAllEnvs());
 
@@ -61,6 +62,22 @@ test('a certificate that the machine trusts is accepted, for its own name only',
   const child = execFile(process.execPath, ['--input-type=module', '-e', script], { env: { SSL_CERT_FILE: cert } });
   expect(await text(child.stdout)).toBe('200\nERR_TLS_CERT_ALTNAME_INVALID\n');
   await expect(get(`https://localhost:${port}`)).rejects.toThrow('self-signed');
+});
+
+test('a server that falls silent fails the request, before or in its response', async () => {
+  const port = await listening(createServer(({ url }, response) => url === '/half' && response.write('half')));
+  for (const path of ['', 'half']) {
+    const sent = sendOutgoing(new URL(`http://127.0.0.1:${port}/${path}`), { method: 'GET', signal: AbortSignal.timeout(20_000), idleMs: 200 });
+    await expect(sent.then(text)).rejects.toThrow('no response');
+  }
+});
+
+test('the proxy variables are read as curl reads them', () => {
+  const variables = { ALL_PROXY: 'proxy:3128', HTTP_PROXY: 'http://ignored', no_proxy: 'home.arpa, .lan,192.168.0.0/16,fd00::/8,10.0.0.1,10.0.0.0/99' };
+  const proxied = ['ntfy.sh', 'nothome.arpa', 'plan', '10.0.0.2', '2001:db8::1'];
+  const direct = ['home.arpa', 'nas.home.arpa', 'nas.lan.', '192.168.1.9', 'fd00::1', '10.0.0.1'];
+  expect([...proxied, ...direct].filter((host) => proxyFor(host, false, variables) === 'http://proxy:3128/')).toEqual(proxied);
+  expect(() => proxyFor('ntfy.sh', true, { https_proxy: 'socks5://me:secret@proxy' })).toThrow(/^https_proxy must name an http/);
 });
 
 test('the proxy variables apply, except to this machine', async () => {

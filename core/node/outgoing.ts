@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
+import { proxyFor } from './proxy-variables.ts';
 
 /** RFC 8305's delay before the next address is tried as well. */
 const ATTEMPT_DELAY_MS = 250;
 const ATTEMPTS_MAX = 16;
-const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'HTTPS_PROXY'];
 
 export interface OutgoingRequest {
   readonly method: string;
@@ -18,6 +18,8 @@ export interface OutgoingRequest {
   readonly signal: AbortSignal;
   /** Never through a proxy, because the request must stay on the local network. */
   readonly isDirect?: boolean;
+  /** The request fails if connecting, or a later silence of the server, takes this long. */
+  readonly idleMs?: number;
 }
 
 /** Without the brackets of an IPv6 address. */
@@ -26,20 +28,31 @@ export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
 export const isLoopback = (host: string): boolean => host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
 /** One request on its own connection. Redirects are returned, not followed. It avoids `fetch`, which would stay in the agent's memory. */
-export async function sendOutgoing(url: URL, { method, headers, body, signal, isDirect = false }: OutgoingRequest): Promise<IncomingMessage> {
+export async function sendOutgoing(url: URL, { method, headers, body, signal, isDirect = false, idleMs }: OutgoingRequest): Promise<IncomingMessage> {
   const [host, isTls] = [hostOf(url), url.protocol === 'https:'];
   const { request, Agent } = isTls ? await import('node:https') : await import('node:http');
   const tls = isTls ? { secureContext: await systemTrust() } : {};
-  const usesProxy = !isDirect && !isLoopback(host) && PROXY_VARIABLES.some((name) => process.env[name]);
-  // Node's agent makes the connections that may go through a proxy, and gives each address a time limit.
-  const route = usesProxy
-    ? { agent: new Agent({ proxyEnv: process.env, autoSelectFamilyAttemptTimeout: 3000, ...tls }) }
-    : await directRoute(host, Number(url.port || (isTls ? 443 : 80)), isTls, signal);
-  return new Promise((resolve, reject) => {
-    request(url, { method, headers, signal, ...route }, resolve)
-      .on('error', (error) => reject(causeOf(error)))
-      .end(body);
-  });
+  const proxy = isDirect || isLoopback(host) ? undefined : proxyFor(host, isTls, process.env);
+  const silent = new AbortController();
+  const timer = idleMs === undefined ? undefined : setTimeout(() => silent.abort(), idleMs);
+  const either = idleMs === undefined ? signal : AbortSignal.any([signal, silent.signal]);
+  try {
+    // Node's agent connects to the proxy, and gives each of its addresses a time limit.
+    const route =
+      proxy === undefined
+        ? await directRoute(host, Number(url.port || (isTls ? 443 : 80)), isTls, either)
+        : { agent: new Agent({ proxyEnv: { http_proxy: proxy, https_proxy: proxy }, autoSelectFamilyAttemptTimeout: 3000, ...tls }) };
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(url, { method, headers, signal: either, ...route }, resolve)
+        .on('error', (error) => reject(causeOf(error)))
+        .end(body);
+    });
+    return idleMs === undefined ? response : response.setTimeout(idleMs, () => response.destroy(new Error('no response')));
+  } catch (error) {
+    throw silent.signal.aborted ? new Error('no response') : error;
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 async function directRoute(host: string, port: number, isTls: boolean, signal: AbortSignal): Promise<{ defaultPort: number; createConnection(): Socket }> {

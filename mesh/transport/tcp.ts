@@ -1,6 +1,7 @@
 /** The TCP transport. Nagle's algorithm is off, because the session already writes once per event-loop turn. Timeouts are left to the protocol machines. */
-import { type Server, type Socket, connect, createServer } from 'node:net';
+import { type Server, type Socket, connect, createServer, isIP } from 'node:net';
 import { Fault } from '#core/errors/fault.ts';
+import { connectOutgoing } from '#core/node/outgoing.ts';
 import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS } from './limits.ts';
 import type { Address, CloseReason, Connection, ConnectionEvents, DialEvents, Dialling, Listener, Transport } from './transport.ts';
 
@@ -39,6 +40,7 @@ function closed(server: Server): Promise<void> {
 }
 
 function dialTcp(address: Address, from: string | undefined, events: DialEvents): Dialling {
+  if (from === undefined && isIP(address.host) === 0) return dialName(address, events);
   const socket = connect({ host: address.host, port: address.port, noDelay: true, ...(from === undefined ? {} : { localAddress: from }) });
   let settled = false;
   socket.once('error', (error: Error & { code?: string }) => {
@@ -57,6 +59,25 @@ function dialTcp(address: Address, from: string | undefined, events: DialEvents)
       settled = true;
       socket.on('error', () => undefined);
       socket.destroy();
+    },
+  };
+}
+
+/** A name may have several addresses, and Node would give up each after 250 ms. */
+function dialName({ host, port }: Address, events: DialEvents): Dialling {
+  const cancelled = new AbortController();
+  let settled = false;
+  const settle = (report: () => void): void => {
+    settled = true;
+    if (!cancelled.signal.aborted) report();
+  };
+  void connectOutgoing(host, port, cancelled.signal).then(
+    (socket) => settle(() => events.connected(new TcpConnection(socket.setNoDelay(), true))),
+    (error: NodeJS.ErrnoException) => settle(() => events.failed(error.code ?? error.message)),
+  );
+  return {
+    cancel() {
+      if (!settled) cancelled.abort();
     },
   };
 }

@@ -1,40 +1,31 @@
 /** The TCP connection of the built-in client. */
-import { connect as connectTcp, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { Fault } from '#core/errors/fault.ts';
+import { connectOutgoing } from '#core/node/outgoing.ts';
 import { connectTimeoutMs } from './limits.ts';
 import type { Route } from './route.ts';
 import type { SshOptions } from './transport.ts';
 
 /** Connect, or say why the host is unreachable. */
-export function dial(route: Route, options: SshOptions): Promise<Socket> {
+export async function dial(route: Route, options: SshOptions): Promise<Socket> {
   const timeoutMs = options.connectTimeoutMs ?? connectTimeoutMs;
-  return new Promise((resolve, reject) => {
-    const socket = connectTcp({ host: route.address, port: route.port, noDelay: true });
-    const settle = (): void => {
-      clearTimeout(timer);
-      options.signal?.removeEventListener('abort', onAbort);
-    };
-    const refuse = (why: string, cause?: unknown): void => {
-      settle();
-      socket.destroy();
-      const where = route.address === route.name ? `${route.name} port ${route.port}` : `${route.name} (${route.address} port ${route.port})`;
-      reject(new Fault('RN-PROV-001', `${where} ${why}`, { cause }));
-    };
-    // Removed once connected, because the rollback after an interrupt needs the connection.
-    const onAbort = (): void => {
-      settle();
-      socket.destroy();
-      reject(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
-    };
-    const timer = setTimeout(() => refuse(`did not answer within ${timeoutMs / 1000} s: it is off, or a firewall drops the port`), timeoutMs);
-    options.signal?.addEventListener('abort', onAbort, { once: true });
-    socket.once('error', (error) => refuse(dialProblem(error), error));
-    socket.once('connect', () => {
-      settle();
-      socket.removeAllListeners('error');
-      resolve(socket);
-    });
-  });
+  const where = route.address === route.name ? `${route.name} port ${route.port}` : `${route.name} (${route.address} port ${route.port})`;
+  const ended = new AbortController();
+  // Removed once connected, because the rollback after an interrupt needs the connection.
+  const onAbort = (): void => ended.abort(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
+  const onTimeout = (): void =>
+    ended.abort(new Fault('RN-PROV-001', `${where} did not answer within ${timeoutMs / 1000} s: it is off, or a firewall drops the port`));
+  const timer = setTimeout(onTimeout, timeoutMs);
+  options.signal?.addEventListener('abort', onAbort, { once: true });
+  try {
+    return (await connectOutgoing(route.address, route.port, ended.signal)).setNoDelay();
+  } catch (cause) {
+    ended.signal.throwIfAborted();
+    throw new Fault('RN-PROV-001', `${where} ${dialProblem(cause as Error)}`, { cause });
+  } finally {
+    clearTimeout(timer);
+    options.signal?.removeEventListener('abort', onAbort);
+  }
 }
 
 function dialProblem(error: Error): string {

@@ -1,9 +1,9 @@
 /** Pulls from one repository, as the OCI distribution specification and Docker's token authentication describe. */
-import { get as getHttp, type IncomingMessage } from 'node:http';
-import { get as getHttps } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { sendOutgoing } from '#core/node/outgoing.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './limits.ts';
 import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './manifests.ts';
@@ -102,10 +102,7 @@ export class RegistryClient {
         'user-agent': 'roboNet',
         ...(authorization !== undefined && url.origin === first.origin && { authorization }),
       };
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const sent = (url.protocol === 'https:' ? getHttps : getHttp)(url, { headers, signal: this.#options.signal, timeout: LIMITS.idleMsMax }, resolve);
-        sent.on('error', reject).on('timeout', () => sent.destroy(new Error('no response')));
-      });
+      const response = await sendOutgoing(url, { method: 'GET', headers, signal: this.#options.signal, idleMs: LIMITS.idleMsMax });
       const { statusCode = 0, headers: received } = response;
       if (!REDIRECTS.includes(statusCode) || received.location === undefined) return { response, origin: url.origin };
       response.destroy();

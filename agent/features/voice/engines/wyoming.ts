@@ -1,8 +1,8 @@
 /** A client of the Wyoming protocol, which Whisper and Piper servers speak: a JSON line, then optional JSON data and a binary payload. */
-import { connect } from 'node:net';
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { connectOutgoing } from '#core/node/outgoing.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
 import { SAMPLE_RATE, toBytes } from '../audio/pcm.ts';
 import { decodeSamples, PCM } from '../audio/wav.ts';
@@ -76,8 +76,12 @@ export async function synthesizeRemotely(server: string, text: string, signal: A
 async function exchange(server: string, request: readonly WyomingEvent[], lastType: string, signal: AbortSignal): Promise<Required<WyomingEvent>[]> {
   const address = parseHostPort(server);
   if (address.kind === 'problem') throw failure(server, address.problem);
-  const socket = connect({ host: address.value.host, port: address.value.port ?? DEFAULT_PORT, signal, timeout: CONNECT_MS_MAX });
-  socket.on('connect', () => socket.setTimeout(VOICE_LIMITS.engineMsMax)).on('timeout', () => socket.destroy(new Error('it did not answer in time')));
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), CONNECT_MS_MAX);
+  const socket = await connectOutgoing(address.value.host, address.value.port ?? DEFAULT_PORT, AbortSignal.any([signal, late.signal]))
+    .catch((error: unknown) => Promise.reject(failure(server, late.signal.aborted ? 'it did not answer in time' : messageOf(error))))
+    .finally(() => clearTimeout(timer));
+  socket.setTimeout(VOICE_LIMITS.engineMsMax, () => socket.destroy(new Error('it did not answer in time')));
   try {
     socket.write(Buffer.concat(request.map(encodeEvent)));
     const events: Required<WyomingEvent>[] = [];
