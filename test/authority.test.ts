@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seal } from '#agent/features/secrets/envelope.ts';
+import { approvalSubject } from '#agent/features/workflows/gates.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';
 import { startWebhook } from '#test/kit/webhook.ts';
@@ -72,6 +73,29 @@ describe('authority', { timeout: 120_000 }, () => {
     for (const method of ['workflows.approve', 'workflows.cancel'])
       await expect(keyless(1).call(method, { run })).rejects.toMatchObject({ code: 'RN-MESH-131' });
     await keyless(0).call('workflows.approve', { run });
+  });
+
+  it("runs an admin's step after an approval only if an admin signed it", async () => {
+    const gated = (label: string) => ({ name: 'gated', steps: { ask: { approval: 'Go?' }, act: { ...invites('', label).steps.a, after: ['ask'] } } });
+    const waiting = async (label: string) => {
+      const run = await keyless(0).call('workflows.run', { workflow: gated(label) });
+      await eventually(async () => expect(await keyless(1).call('workflows.approvals', {})).toMatchObject([{ run: run.id }]));
+      return run;
+    };
+    const { id, version } = await waiting('forged');
+    const { store, rpc, authority } = mesh.agents[1].platform('workflows');
+    const activity = invites('', 'forged').steps.a;
+    const request = { run: id, key: 'early', number: 1, version, step: 'act', role: 'main', activity, reason: '', timeoutMs: 60_000, waitMs: 10_000 };
+    expect((await rpc.call('attic', 'workflows.attempt', request, { timeoutMs: 30_000 })).outcome.error).toContain('no admin has signed');
+    const author = authority.sign(authority.ofClient(undefined, undefined), approvalSubject(id, 'ask'));
+    await store.put(`trusted/decisions/${id}/ask`, { approved: true, by: 'root', author });
+    expect((await ended(id)).steps[1]).toMatchObject({ state: 'failed', note: expect.stringContaining('no admin has signed') });
+
+    const signed = await waiting('signed');
+    expect(await mesh.agents[1].robonet(['workflow', 'approve', signed.id])).toMatchObject({ code: 0 });
+    expect((await ended(signed.id)).state).toBe('succeeded');
+    expect((await ended((await keyless(0).call('workflows.retry', { run: signed.id, from: 'act' })).id)).state).toBe('succeeded');
+    expect((await keyless(0).call('invitations', {})).map(({ label }) => label)).not.toContain('forged');
   });
 
   it("ends a revoked admin's triggers, receivers and keys, lists them, and lets another admin adopt them", async () => {
@@ -143,6 +167,21 @@ describe('authority', { timeout: 120_000 }, () => {
       expect(await mesh.agents[0].robonet(words)).toMatchObject({ code: 0 });
     expect(await saved()).toEqual(before);
     expect((await keyless(0).call('alerts.source', {})).source).toBe('theirs');
+
+    const silenced = { node, since: Date.now() };
+    const { id } = await keyless(1).call('alerts.silence', { forMs: 300 * 86_400_000 });
+    await eventually(() =>
+      expect([events(), codes()]).toEqual([expect.arrayContaining([`silence ${id} of alerts was started by shed`]), expect.arrayContaining(['ALERT_SILENCE'])]),
+    );
+    expect(await keyless(0).call('alerts.revert-node', silenced)).toMatchObject({ reverted: 1, skipped: 0 });
+    expect((await keyless(0).call('alerts.list', {})).silences).toEqual([]);
+
+    const request = { node, since: Date.now() };
+    await mesh.agents[1].platform('workflows').store.delete('trusted/saved/edited');
+    await mesh.agents[1].platform('alerts').store.delete('trusted/settings/current');
+    for (const feature of ['workflows', 'alerts']) expect(await keyless(0).call(`${feature}.revert-node`, request)).toMatchObject({ reverted: 1, skipped: 0 });
+    expect(events()).toContain('workflow edited was removed by shed');
+    expect([await saved(), (await keyless(0).call('alerts.source', {})).source]).toEqual([before, 'theirs']);
   });
 
   it('sends a secret only to an approved receiver, also if a member writes the key itself', async () => {

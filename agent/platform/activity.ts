@@ -15,6 +15,8 @@ export interface ActivityDetails {
   readonly operator?: string | undefined;
   /** It deleted or replaced data that another node wrote. Only such activity leads to a quarantine by its volume. */
   readonly harmsOthers?: boolean;
+  /** The peer claims a harmless purpose, which this node cannot check. The harm then leads to a warning, never to a quarantine. */
+  readonly hasExcuse?: boolean;
 }
 
 type Listener = (from: string, kind: ActivityKind, details: ActivityDetails) => void;

@@ -9,8 +9,9 @@ import * as z from 'zod';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import type { ActivityKind } from './activity.ts';
 import { type Author, authorSchema } from './author.ts';
+import type { Change } from './authority.ts';
 import type { Platform } from './feature.ts';
-import { REVERT_LISTED_MAX, type RevertReport } from './revert.ts';
+import { revertReport, type RevertReport } from './revert.ts';
 
 const FOLDER = 'history';
 /** For each name. */
@@ -18,14 +19,20 @@ const VERSIONS_MAX = 10;
 const NAMES_MAX = 300;
 /** A change that is older when this node first sees it is not news. */
 const RECENT_MS = 5 * MINUTE;
+/** A definition without an author that appears this soon after a start is an old one from the log. */
+const CATCH_UP_MS = MINUTE;
 
 const version = z.object({
   revision: z.number(),
   seenAt: z.number(),
   /** Null for a removal. */
   value: z.unknown(),
-  /** Absent unless its signature was valid. */
+  /** Absent unless the node that wrote it has signed it. */
   by: authorSchema.optional(),
+  /** The node that wrote it, if this node saw that. */
+  writer: z.string().optional(),
+  /** The definition existed before this version. */
+  isUpdate: z.boolean().optional(),
   isByOperator: z.boolean(),
 });
 const file = z.object({ mesh: z.string(), versions: z.array(version) });
@@ -41,81 +48,129 @@ export interface Observed<Value> {
   readonly subject: string;
 }
 
+interface Span {
+  readonly node: string;
+  readonly since: Millis;
+}
+
 interface Options<Value> {
   readonly activity: ActivityKind;
-  /** The timeline's code and text for a change. */
-  describe(name: string, value: Value | null, before: Value | null): { readonly code: string; readonly text: string };
+  /** The definition's key in the feature's store. */
+  keyOf(name: string): string;
+  /** Whether the feature removes it by itself, so that a removal without an author is nobody's change. */
+  expires?(value: Value): boolean;
+  /** A change for the timeline. */
+  describe(name: string, value: Value | null, before: Value | null): Change;
 }
 
 export class DefinitionHistory<Value> {
   readonly #platform: Platform;
   readonly #options: Options<Value>;
-  /** The newest revision on disk, by mesh and name. */
-  readonly #known = new Map<string, number>();
+  readonly #startedAt: Millis;
+  /** The newest version on disk, by name. */
+  #known: { readonly mesh: string; readonly newest: Map<string, { readonly revision: number; readonly exists: boolean }> } | undefined;
 
   constructor(platform: Platform, options: Options<Value>) {
     this.#platform = platform;
     this.#options = options;
+    this.#startedAt = platform.clock.now().mono;
   }
 
   /** Keeps a version that is new here, and reports it to the timeline and to Sentinel. Returns what it replaced. */
   observe({ name, revision, value, author, subject }: Observed<Value>): Value | undefined {
-    const { authority, activity, clock, node } = this.#platform;
-    const mesh = node.credentials.meshId();
-    if ((this.#known.get(`${mesh} ${name}`) ?? 0) >= revision) return undefined;
-    const versions = this.#read(name);
-    const last = versions.at(-1);
-    this.#known.set(`${mesh} ${name}`, last?.revision ?? 0);
-    if ((last?.revision ?? 0) >= revision) return undefined;
-    const now = Math.round(clock.now().wall);
-    const by = author !== undefined && authority.isSigned(author, subject) === true ? author : undefined;
-    const isByOperator = by?.key !== undefined && authority.rightsOf(by, subject).isVerified;
-    const seenAt = last === undefined ? Math.min(now, by?.at ?? 0) : now;
-    this.#file(name).writeJson({ mesh, versions: thinned([...versions, { revision, seenAt, value, by, isByOperator }]) });
-    this.#known.set(`${mesh} ${name}`, revision);
-    if (last === undefined) this.#prune();
+    const { authority, activity, clock, members, node, store } = this.#platform;
+    if ((this.#newest().get(name)?.revision ?? 0) >= revision) return undefined;
+    const [versions, key, now] = [this.#read(name), this.#options.keyOf(name), Math.round(clock.now().wall)];
+    const [last, change] = [versions.at(-1), store.lastChange(key)];
     const before = (last?.value ?? null) as Value | null;
+    const isExpiry = value === null && author === undefined && before !== null && this.#options.expires?.(before) === true;
+    const writer = change?.revision === revision && change.writer !== '' && !isExpiry ? change.writer : undefined;
+    const signed = author !== undefined && authority.isSigned(author, subject) === true ? author : undefined;
+    // Any member can write a signed record again, as a revert does.
+    const by = (writer ?? signed?.node) === signed?.node ? signed : undefined;
+    const isByOperator = by?.key !== undefined && authority.rightsOf(by, subject).isVerified;
+    const isLive = writer !== undefined && clock.now().mono - this.#startedAt > CATCH_UP_MS;
+    const seenAt = isExpiry ? 0 : last === undefined ? Math.min(now, signed?.at ?? (isLive ? now : 0)) : now;
+    const isUpdate = store.local.get(key)?.created !== revision;
+    this.#file(name).writeJson({
+      mesh: node.credentials.meshId(),
+      versions: thinned([...versions, { revision, seenAt, value, by, writer, isUpdate, isByOperator }]),
+    });
+    this.#newest().set(name, { revision, exists: value !== null });
+    if (last === undefined) this.#prune();
     if (now - seenAt > RECENT_MS) return undefined;
-    const change = this.#options.describe(name, value, before);
-    authority.record(by ?? { kind: 'node', name: 'an unknown node', node: '' }, { ...change, data: { name } });
+    const writerName = members.list().find(({ aid }) => aid === writer)?.name ?? 'an unknown node';
+    authority.record(by ?? { kind: 'node', name: writerName, node: writer ?? '' }, { data: { name }, ...this.#options.describe(name, value, before) });
     if (by !== undefined && now - by.at < RECENT_MS) activity.record(by.node, this.#options.activity, { operator: isByOperator ? by.name : undefined });
+    else if (signed === undefined && writer !== undefined) activity.record(writer, this.#options.activity);
     return before ?? undefined;
+  }
+
+  /** Call it after `observe`, for the definitions whose key was deleted without a record of the removal. */
+  observeDeletions(): void {
+    const { store } = this.#platform;
+    const { revision: applied } = store.local.list('', { limit: 0 });
+    for (const [name, { revision, exists }] of this.#newest()) {
+      const key = this.#options.keyOf(name);
+      // After a restart, the local copy may not have reached the definition yet.
+      if (exists && applied > revision && store.local.get(key) === undefined)
+        this.observe({ name, revision: store.lastChange(key)?.revision ?? applied, value: null, author: undefined, subject: '' });
+    }
+  }
+
+  /** Oldest first. A null value is a removal. */
+  versions(name: string): readonly { readonly seenAt: Millis; readonly value: Value | null; readonly by?: Author | undefined }[] {
+    return this.#read(name).map(({ seenAt, value, by }) => ({ seenAt, value: value as Value | null, by }));
   }
 
   /** The newest version for which `isWanted` holds. */
   find(name: string, isWanted: (value: Value) => boolean): Value | undefined {
-    return this.#read(name).findLast(({ value }) => value !== null && isWanted(value as Value))?.value as Value | undefined;
+    return this.versions(name).findLast(({ value }) => value !== null && isWanted(value))?.value ?? undefined;
+  }
+
+  /** What each definition was before the node's changes; null if it did not exist. */
+  planRevert({ node, since }: Span, currentOf: (name: string) => Value | null): { wanted: Map<string, Value | null>; skips: RevertReport['skips'] } {
+    const wanted = new Map<string, Value | null>();
+    const skips: RevertReport['skips'] = [];
+    const isSuspect = (each: Version): boolean => nodeOf(each) === node && !each.isByOperator && each.seenAt >= since;
+    for (const name of this.#names()) {
+      const versions = this.#read(name);
+      const [last, kept] = [versions.at(-1), versions.findLast((each) => !isSuspect(each))];
+      if (last === undefined) continue;
+      if (!isDeepStrictEqual(last.value, asJson(currentOf(name))) || (nodeOf(last) === undefined && last.seenAt >= since))
+        skips.push({ name, reason: 'the node that changed it is unknown' });
+      else if (kept === last) {
+        const isReverted = versions.slice(0, -1).some((each) => isDeepStrictEqual(each.value, last.value)) || last.value === null;
+        if (!isReverted && versions.some(isSuspect)) skips.push({ name, reason: `${last.by?.name ?? 'another node'} changed it afterwards` });
+      } else if (kept === undefined && versions[0]?.isUpdate === true) skips.push({ name, reason: 'this node did not see the version before' });
+      else if (!isDeepStrictEqual(kept?.value ?? null, last.value)) wanted.set(name, (kept?.value ?? null) as Value | null);
+    }
+    return { wanted, skips };
   }
 
   /** Implements `FEATURE.revert-node`. `write` gets null for a definition that did not exist before. */
   async revert(
-    { node, since, dryRun, what }: { readonly node: string; readonly since: Millis; readonly dryRun: boolean; readonly what: string },
+    { dryRun, what, ...span }: Span & { readonly dryRun: boolean; readonly what: string },
     currentOf: (name: string) => Value | null,
     write: (name: string, value: Value | null) => Promise<void>,
   ): Promise<RevertReport> {
-    const changes: RevertReport['changes'] = [];
-    const skips: RevertReport['skips'] = [];
-    const isSuspect = ({ by, isByOperator, seenAt }: Version): boolean => by?.node === node && !isByOperator && seenAt >= since;
-    for (const name of this.#names()) {
-      const versions = this.#read(name);
-      const [last, current] = [versions.at(-1), currentOf(name)];
-      if (last === undefined) continue;
-      if (!isDeepStrictEqual(last.value, asJson(current)) || (last.by === undefined && last.seenAt >= since)) {
-        skips.push({ name, reason: 'the node that changed it is unknown' });
-        continue;
-      }
-      const kept = versions.findLast((each) => !isSuspect(each));
-      if (kept === last) {
-        const isReverted = versions.slice(0, -1).some((each) => isDeepStrictEqual(each.value, last.value)) || last.value === null;
-        if (!isReverted && versions.some(isSuspect)) skips.push({ name, reason: `${last.by?.name ?? 'another node'} changed it afterwards` });
-        continue;
-      }
-      const wanted = (kept?.value ?? null) as Value | null;
-      if (isDeepStrictEqual(wanted, last.value)) continue;
-      if (!dryRun) await write(name, wanted);
-      changes.push({ name, action: wanted === null ? 'remove' : 'restore the earlier version' });
+    const { wanted, skips } = this.planRevert(span, currentOf);
+    if (!dryRun) for (const [name, value] of wanted) await write(name, value);
+    const changes = Array.from(wanted, ([name, value]) => ({ name, action: value === null ? 'remove' : 'restore the earlier version' }));
+    return revertReport(what, changes, skips);
+  }
+
+  #newest(): Map<string, { readonly revision: number; readonly exists: boolean }> {
+    const mesh = this.#platform.node.credentials.meshId();
+    if (this.#known?.mesh !== mesh) {
+      const lasts = this.#names().flatMap((name) =>
+        this.#read(name)
+          .slice(-1)
+          .map(({ revision, value }) => [name, { revision, exists: value !== null }] as const),
+      );
+      this.#known = { mesh, newest: new Map(lasts) };
     }
-    return { what, reverted: changes.length, skipped: skips.length, changes: changes.slice(0, REVERT_LISTED_MAX), skips: skips.slice(0, REVERT_LISTED_MAX) };
+    return this.#known.newest;
   }
 
   #names(): readonly string[] {
@@ -139,17 +194,21 @@ export class DefinitionHistory<Value> {
     const removed = names.flatMap((name) => {
       const versions = this.#read(name);
       const last = versions.at(-1);
-      return (last?.value ?? null) === null ? [{ name, at: last?.seenAt ?? 0, authors: new Set(versions.map(({ by }) => by?.node)).size }] : [];
+      return (last?.value ?? null) === null ? [{ name, at: last?.seenAt ?? 0, authors: new Set(versions.map(nodeOf)).size }] : [];
     });
     removed.sort((a, b) => Number(a.authors > 1) - Number(b.authors > 1) || a.at - b.at);
     for (const { name } of removed.slice(0, names.length - NAMES_MAX)) this.#file(name).remove();
   }
 }
 
+function nodeOf({ writer, by }: Version): string | undefined {
+  return writer ?? by?.node;
+}
+
 /** Drops from the middle of one node's series first, so that a flood of changes cannot displace what they replaced. */
 function thinned(versions: readonly Version[]): readonly Version[] {
   if (versions.length <= VERSIONS_MAX) return versions;
-  const writers = versions.map(({ by, isByOperator }) => (isByOperator ? by?.key : by?.node));
+  const writers = versions.map((each) => (each.isByOperator ? each.by?.key : nodeOf(each)));
   const middle = writers.findIndex(
     (writer, index) => index > 0 && index < writers.length - 1 && writer === writers[index - 1] && writer === writers[index + 1],
   );

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { ApiMethodSpec } from './contract.ts';
 
 /** A report names at most this many changes, and as many that were skipped. The counts are complete. */
-export const REVERT_LISTED_MAX = 20;
+const LISTED_MAX = 20;
 
 const input = z.strictObject({
   node: z.string().describe("the node's identity"),
@@ -19,6 +19,10 @@ export const revertReportSchema = z.strictObject({
   skips: z.array(z.strictObject({ name: z.string(), reason: z.string() })),
 });
 export type RevertReport = z.infer<typeof revertReportSchema>;
+
+export function revertReport(what: string, changes: RevertReport['changes'], skips: RevertReport['skips']): RevertReport {
+  return { what, reverted: changes.length, skipped: skips.length, changes: changes.slice(0, LISTED_MAX), skips: skips.slice(0, LISTED_MAX) };
+}
 
 /**
  * The handler returns each item that the node changed last to its state before the node's first change since that time. It leaves

@@ -82,6 +82,7 @@ export class StoreQuotas {
       delete: (key, options) => store.delete(key, options),
       watch: (prefix, options) => store.watch(prefix, options),
       onChange: (prefix, listener) => store.onChange(prefix, listener),
+      recentChanges: (prefix, after) => store.recentChanges(prefix, after),
       lease: (ttlMs) => store.lease(ttlMs),
       put: (key, value, options) => this.#admit(feature, { writes: [{ kind: 'put', key, value, ...options }] }, () => store.put(key, value, options)),
       transact: (transaction) => this.#admit(feature, transaction, () => store.transact(transaction)),
@@ -150,7 +151,7 @@ export class StoreQuotas {
   }
 }
 
-export interface QuotaStore extends Store {
+export interface QuotaStore extends Store, Pick<MeshNode['store'], 'recentChanges'> {
   /** Bytes that the feature can keep now. It shrinks as others borrow, but not below what it holds. */
   budget(): number;
 }

@@ -4,7 +4,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from '#mesh/driver/store/store.ts';
-import { type Change, type Committed, type Entry, STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
+import { type AppliedChange, type Change, type Committed, type Entry, STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import { pack, unpack } from './payload.ts';
 import type { QuotaStore } from './store-quotas.ts';
 import { validate } from './validate.ts';
@@ -90,6 +90,11 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
 
   onChange(prefix: string, listener: () => void): () => void {
     return this.#store.onChange(this.#prefix + prefix, listener);
+  }
+
+  /** Who wrote or deleted the key last. Undefined if this node has not applied that change recently. */
+  lastChange(key: string): Pick<AppliedChange, 'revision' | 'writer'> | undefined {
+    return this.#store.recentChanges(this.#prefix + key).findLast((change) => change.key === this.#prefix + key);
   }
 
   lease(ttlMs: Millis): Promise<Lease> {

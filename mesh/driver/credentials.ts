@@ -12,6 +12,8 @@ export interface Credentials {
   operator(key: string): Operator | undefined;
   /** How an identity was removed from the mesh; undefined for a member or an unknown identity. */
   removal(aid: string): 'leave' | 'forget' | 'close' | 'bar' | undefined;
+  /** The latest removed identity with this name, fingerprint or id. */
+  findRemoved(reference: string): { readonly aid: string; readonly name: string } | undefined;
   /** Empty without a mesh. */
   meshId(): string;
   /** The newest log entry that this node has applied; 0 without a mesh. */
@@ -26,6 +28,10 @@ export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null)
   return {
     operator: (key) => swarm()?.ledger?.approvals.operators.get(key),
     removal: (aid) => swarm()?.ledger?.registry.removed.get(aid)?.how,
+    findRemoved: (reference) =>
+      Array.from(swarm()?.ledger?.registry.removed ?? [], ([aid, { name, fingerprint, index }]) => ({ aid, name, fingerprint, index }))
+        .sort((a, b) => b.index - a.index)
+        .find(({ aid, name, fingerprint }) => [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(reference.toLowerCase())),
     meshId: () => hex(swarm()?.ledger?.registry.mesh.id ?? new Uint8Array(0)),
     commitIndex: () => swarm()?.decided?.commitIndex ?? 0,
     sign: (message) => {

@@ -39,6 +39,7 @@ import type { NextKeyWhere } from './identity-keeper.ts';
 import type { OperatorHandler } from './operator/gateway.ts';
 import type { Streams } from './streams/streams.ts';
 import type { Topics } from './streams/topics.ts';
+import type { NodeStore } from './store/node-store.ts';
 import type { Store } from './store/store.ts';
 
 /** An unverified address of a node, as from mDNS. */
@@ -100,7 +101,7 @@ export interface MeshNode {
   verify(aidOrName: string): Promise<NamedIdentity>;
 
   /** The replicated key-value store. */
-  readonly store: Store & { used(prefix: string): number };
+  readonly store: Store & Pick<NodeStore, 'used' | 'recentChanges'>;
 
   readonly streams: Streams;
   readonly topics: Topics;

@@ -1,16 +1,16 @@
 /** Recent changes, shared by all watchers of a node. A watcher is only a revision number, so a slow one costs no memory. */
 import { STORE_LIMITS as LIMITS } from './limits.ts';
 import { partitionPoint } from '#core/collections/sorted-list.ts';
-import type { Change } from './types.ts';
+import type { AppliedChange } from './types.ts';
 
-/** Approximate heap cost of a change besides its key and value. */
+/** Approximate heap cost of a change besides its key and value. Previous values are not counted: those of no earlier change fit into one store. */
 const CHANGE_OVERHEAD_BYTES = 256;
 
-const sizeOf = ({ key, entry }: Change): number => key.length + (entry?.value.length ?? 0) + CHANGE_OVERHEAD_BYTES;
+const sizeOf = ({ key, entry }: AppliedChange): number => key.length + (entry?.value.length ?? 0) + CHANGE_OVERHEAD_BYTES;
 
 /** Not replicated: after a restart or a snapshot it begins at the snapshot's revision. */
 export class History {
-  #changes: Change[] = [];
+  #changes: AppliedChange[] = [];
   #bytes = 0;
   #floor: number;
 
@@ -23,7 +23,7 @@ export class History {
     return this.#floor;
   }
 
-  add(change: Change): void {
+  add(change: AppliedChange): void {
     this.#changes.push(change);
     this.#bytes += sizeOf(change);
   }
@@ -49,7 +49,7 @@ export class History {
   }
 
   /** Changes under a prefix after a revision, oldest first; undefined if some may have been dropped. */
-  after(revision: number, prefix: string): readonly Change[] | undefined {
+  after(revision: number, prefix: string): readonly AppliedChange[] | undefined {
     if (revision < this.#floor) return undefined;
     return this.#changes.slice(this.#indexAfter(revision)).filter(({ key }) => key.startsWith(prefix));
   }

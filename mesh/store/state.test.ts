@@ -130,7 +130,7 @@ test('the end of a lease deletes its keys and fences its holder', () => {
   state = decodeStore(encodeStore(state))!;
   expect(state.apply(encoded({ kind: 'revoke', lease: 1 }), { ...ADA, id: 'bob' })).toMatchObject({ code: STORE_ERRORS.forbidden });
   state.applyEntry({ expired: [1], batches: [] }, member);
-  expect(state.history.after(3, '')).toEqual([{ key: 'lock', revision: 4, entry: null }]);
+  expect(state.history.after(3, '')).toMatchObject([{ key: 'lock', revision: 4, entry: null, previous: { key: 'lock' }, writer: '' }]);
   expect(state.apply(tx([put('a')], [{ kind: 'lease', lease: 1 }]), ADA)).toMatchObject({ succeeded: false });
   expect(state.apply(tx([put('a', 'x', 1)]), ADA)).toMatchObject({ code: STORE_ERRORS.leaseEnded });
   expect(keys(state)).toEqual(['kept']);

@@ -163,7 +163,7 @@ export class StoreState {
     if (error !== undefined) return error;
     if (dryRun) return this.#result(true, [...draft].filter(([key, entry]) => entry === undefined && this.#entries.has(key)).length);
     if (expires) this.#addLease(this.#revision + 1, '', ttlOf(writes) ?? 0);
-    const result = this.#commit(draft, rules !== this.#rules);
+    const result = this.#commit(draft, rules !== this.#rules, author.id);
     if (rules !== this.#rules) {
       this.#rules = rules;
       this.#recount();
@@ -215,7 +215,7 @@ export class StoreState {
     for (const entry of this.#entries.values()) for (const prefix of quotaPrefixes(this.#rules, entry.key)) addTo(this.#usage, prefix, chargeOf(entry));
   }
 
-  #commit(draft: Draft, changesMore: boolean): Committed {
+  #commit(draft: Draft, changesMore: boolean, writer: string): Committed {
     const revision = this.#revision + 1;
     if (changesMore) this.#revision = revision;
     let deleted = 0;
@@ -227,7 +227,7 @@ export class StoreState {
       if (entry === undefined) deleted += 1;
       this.#revision = revision;
       this.#set(key, entry);
-      this.history.add({ key, revision, entry: entry ?? null });
+      this.history.add({ key, revision, entry: entry ?? null, previous: old ?? null, writer });
     }
     for (const id of detached) {
       const lease = this.#leases.get(id);
@@ -273,7 +273,7 @@ export class StoreState {
     // Sorted, because the order of attachment does not survive a snapshot.
     const draft: Draft = new Map([...lease.keys].sort().map((key) => [key, undefined]));
     this.#charge(draft);
-    return this.#commit(draft, true);
+    return this.#commit(draft, true, '');
   }
 
   #result(succeeded: boolean, deleted = 0): Committed {

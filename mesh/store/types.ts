@@ -21,6 +21,13 @@ export interface Change<Value = Uint8Array> {
   readonly entry: Entry<Value> | null;
 }
 
+/** A change with what only the nodes that applied it know. Snapshots do not carry these fields. */
+export interface AppliedChange extends Change {
+  readonly previous: Entry | null;
+  /** The member that sent it, as the leader authenticated it. Empty for an approved write and for the end of a lease. */
+  readonly writer: string;
+}
+
 /** A precondition of a transaction. A missing key has `revision` and `created` 0. */
 export type Check =
   | { readonly kind: 'revision' | 'created'; readonly key: string; readonly equals: number }

@@ -8,14 +8,21 @@ import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import type { RevertReport } from '#agent/platform/revert.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { DAY } from '#core/time/time.ts';
+import type { Entry } from '#mesh/store/types.ts';
 import { errors } from './errors.ts';
-import { type AlertSettings, fromStored, type Receiver, storedSettings, toStored } from './records.ts';
+import { type AlertSettings, fromStored, type Receiver, type Silence, silenceRecord, storedSettings, toStored } from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 const SETTINGS = 'trusted/settings/current';
 /** Written with the settings, in one approved transaction. The approval holds while both keys have the same revision. */
 const APPROVAL = 'approved/receivers';
 const NAME = 'alert rules';
+/** In the history, a silence has this name followed by its id. */
+const SILENCE = 'silence ';
+const SILENCES = 'trusted/silences/';
+/** `status` shows a silence of everything that has longer to run. */
+const LONG_SILENCE_MS = 7 * DAY;
 const ADOPT = 'Read `robonet alerts rules --source`, then run `robonet alerts adopt`.';
 
 interface Stored {
@@ -29,6 +36,9 @@ interface Stored {
 
 const hasSecret = (receiver: Receiver): boolean => 'secret' in receiver && receiver.secret !== undefined;
 const subjectOf = (settings: object): string => `${NAME} ${createHash('sha256').update(JSON.stringify(settings)).digest('hex')}`;
+
+export const silenceSubject = (id: string, { rule, aid, until }: Silence): string => `${SILENCE}${JSON.stringify([id, rule, aid, until])}`;
+const keyOf = (name: string): string => (name === NAME ? SETTINGS : SILENCES + name.slice(SILENCE.length));
 
 function settingsIn(raw: unknown): AlertSettings | undefined {
   const stored = storedSettings.safeParse(raw).data;
@@ -69,10 +79,16 @@ export class Authorship {
     this.#platform = platform;
     this.#history = new DefinitionHistory(platform, {
       activity: 'alert-rules',
-      describe: () => ({ code: 'ALERT_RULES_CHANGED', text: 'the alert rules and receivers were replaced' }),
+      keyOf,
+      expires: ({ until }) => typeof until === 'number' && until <= platform.clock.now().wall,
+      describe: (name, raw) =>
+        name === NAME
+          ? { code: 'ALERT_RULES_CHANGED', text: `the alert rules and receivers were ${raw === null ? 'deleted' : 'replaced'}` }
+          : { code: 'ALERT_SILENCE', text: `${name} of alerts was ${raw === null ? 'ended' : 'started'}` },
     });
     const loop = platform.health.loop('keeping earlier alert rules');
-    this.close = platform.store.onChange(SETTINGS, () => void loop.run(() => this.#observe()));
+    const subscriptions = [SETTINGS, SILENCES].map((prefix) => platform.store.onChange(prefix, () => void loop.run(() => this.#observe())));
+    this.close = () => subscriptions.forEach((unsubscribe) => unsubscribe());
     void loop.run(() => this.#inherit().then(() => this.#observe()));
   }
 
@@ -108,9 +124,10 @@ export class Authorship {
     this.#observe();
     return this.#history.revert(
       { ...request, what: NAME },
-      () => storedIn(this.#platform)?.raw ?? null,
-      async (_, raw) => {
-        await (raw === null ? this.apply(NO_SETTINGS, principal, false) : store.put(SETTINGS, raw));
+      (name) => (name === NAME ? storedIn(this.#platform)?.raw : this.#silences().find(({ key }) => SILENCE + key === name)?.value) ?? null,
+      async (name, raw) => {
+        if (raw !== null) await store.put(keyOf(name), raw);
+        else await (name === NAME ? this.apply(NO_SETTINGS, principal, false) : store.delete(keyOf(name)));
         authority.record(principal, { code: 'ALERT_RULES_CHANGED', text: 'a change to the alert rules was reverted' });
       },
     );
@@ -123,6 +140,24 @@ export class Authorship {
   }
 
   problems(): readonly Problem[] {
+    const now = this.#platform.clock.now().wall;
+    const long = this.#silences().filter(({ value: { rule, aid, until } }) => rule === null && aid === null && until > now + LONG_SILENCE_MS);
+    const silenced = long.map(({ key, value: { by, until } }): Problem => ({
+      code: 'ALERT_SILENCE',
+      severity: 'notice',
+      scope: 'mesh',
+      subject: key,
+      text: `${by} has silenced all alerts for ${String(Math.round((until - now) / DAY))} more days`,
+      next: `To end that, run \`robonet alerts unsilence ${key}\`.`,
+    }));
+    return [...silenced, ...this.#receiverProblems()];
+  }
+
+  #silences(): readonly Entry<Silence>[] {
+    return this.#platform.store.at(SILENCES, silenceRecord).local.list('').entries;
+  }
+
+  #receiverProblems(): readonly Problem[] {
     const stored = storedIn(this.#platform);
     if (stored === undefined || stored.settings.receivers.length === 0) return [];
     const { ended } = this.#platform.authority.rightsOf(stored.author, stored.subject);
@@ -146,5 +181,8 @@ export class Authorship {
   #observe(): void {
     const stored = storedIn(this.#platform);
     if (stored !== undefined) this.#history.observe({ ...stored, name: NAME, value: stored.raw });
+    for (const { key, revision, value } of this.#silences())
+      this.#history.observe({ name: SILENCE + key, revision, value, author: value.author, subject: silenceSubject(key, value) });
+    this.#history.observeDeletions();
   }
 }

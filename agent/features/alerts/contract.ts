@@ -46,6 +46,7 @@ const applied = inEffect.extend({
 export const contract = {
   errors,
   events: {
+    ALERT_SILENCE: 'a silence began or was ended; `robonet alerts` lists those in force',
     ALERT_RULES_CHANGED: 'the alert rules and receivers were replaced; `robonet alerts restore` brings back the ones before',
     ALERT_RECEIVERS_SUSPENDED: "alerts are not sent, because the rules' author has lost their rights or a receiver's secret was not approved",
     ALERT_RULES_NO_AUTHOR: 'an older agent saved a receiver with a secret, so no revocation ends it; run `robonet alerts adopt`',

@@ -1,5 +1,6 @@
 /** What alerts keep in the replicated store. */
 import * as z from 'zod';
+import { authorSchema } from '#agent/platform/author.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 
@@ -86,7 +87,13 @@ export const alertRecord = z.object({
   wasDelivered: z.boolean(),
 });
 
-export const silenceRecord = z.object({ rule: z.string().nullable(), aid: z.string().nullable(), until: z.number(), by: z.string() });
+export const silenceRecord = z.object({
+  rule: z.string().nullable(),
+  aid: z.string().nullable(),
+  until: z.number(),
+  by: z.string(),
+  author: authorSchema.optional(),
+});
 
 export type Rule = z.output<typeof rule>;
 export type Receiver = z.output<typeof receiver>;

@@ -7,7 +7,7 @@ import { fixedName, type Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { AlertStore } from './alert-store.ts';
-import { actingFor, Authorship } from './authorship.ts';
+import { actingFor, Authorship, silenceSubject } from './authorship.ts';
 import type { SilenceView } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
 import { canAcknowledge, receiverKey, receiverName, viewOf } from './engine.ts';
@@ -104,7 +104,10 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
           until: clock.now().wall + forMs,
           by: fixedName(principal) ?? members.self().name,
         };
-        await store.silenceKeys.transact({ writes: [{ kind: 'put', key: id, value: silence }], dryRun });
+        await store.silenceKeys.transact({
+          writes: [{ kind: 'put', key: id, value: { ...silence, author: platform.authority.sign(principal, silenceSubject(id, silence)) } }],
+          dryRun,
+        });
         return silenceView({ ...silence, id });
       },
       'alerts.unsilence': async ({ id, dryRun }) => {

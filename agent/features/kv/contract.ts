@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { errors } from './errors.ts';
 
@@ -61,6 +62,7 @@ export const contract = {
       input: z.strictObject({ key, prefix: flag, ifRevision: revision.optional(), dryRun: flag }),
       output: deletion,
     },
+    'kv.revert-node': revertNodeMethod,
     'kv.watch': {
       summary: 'Stream the changes under a prefix.',
       role: 'viewer',
@@ -70,6 +72,7 @@ export const contract = {
       streams: 'items',
     },
   },
+  events: { KV_DELETED: 'all kv keys under a prefix were deleted; `robonet sentinel undo` brings them back' },
   errors,
 } as const satisfies Contract;
 

@@ -10,4 +10,9 @@ export const kv: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
+  background: ({ store }, wake) => {
+    const check = (): void => void (store.raw.local.list('kv/data/', { limit: 1 }).entries.length > 0 && wake());
+    check();
+    return store.onChange('data/', check);
+  },
 };

@@ -5,12 +5,22 @@ import type { Store } from '#mesh/driver/store/store.ts';
 import type { Check, Committed, Entry, Write } from '#mesh/store/types.ts';
 import type { entry as entrySchema } from './contract.ts';
 import { errors } from './errors.ts';
-import { toJsonValue } from './values.ts';
+import { UndoLog } from './undo-log.ts';
+import { PREFIX, toJsonValue } from './values.ts';
 
-/** The second segment keeps users' keys clear of the store's built-in rules, such as `kv/approved/`. */
-const PREFIX = 'kv/data/';
-
-export function start({ node, store: { raw: store } }: Platform): Service<'kv'> {
+export function start(platform: Platform): Service<'kv'> {
+  const { node, authority, health } = platform;
+  const store = platform.store.raw;
+  // Values can be read and written while this node's disk is full or read-only.
+  let opening: Promise<UndoLog> | undefined;
+  const undoLog = (): Promise<UndoLog> =>
+    (opening ??= UndoLog.open(platform).catch((error: unknown) => {
+      opening = undefined;
+      throw error;
+    }));
+  const keep = (): void => void (opening === undefined && health.loop('opening the earlier kv values').run(undoLog));
+  const unsubscribe = store.onChange(PREFIX, keep);
+  if (store.local.list(PREFIX, { limit: 1 }).entries.length > 0) keep();
   /** The local copy is empty outside a mesh, which would look like missing keys. */
   const localCopy = (): Store['local'] => {
     if (node.status().mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
@@ -32,21 +42,28 @@ export function start({ node, store: { raw: store } }: Platform): Service<'kv'> 
         const put = { kind: 'put', key: PREFIX + key, value: Buffer.from(value, encoding), ...(ttlMs === undefined ? {} : { ttlMs }) } as const;
         return { key, revision: (await commit(store, key, put, options)).revision };
       },
-      'kv.delete': async ({ key, prefix, ...options }) => {
+      'kv.delete': async ({ key, prefix, ...options }, { principal }) => {
         const { deleted, revision } = await commit(
           store,
           key,
           prefix ? { kind: 'delete-prefix', prefix: PREFIX + key } : { kind: 'delete', key: PREFIX + key },
           options,
         );
+        if (prefix && deleted > 0 && !options.dryRun)
+          authority.record(principal, { code: 'KV_DELETED', text: `the kv keys under "${key}" (${String(deleted)}) were deleted` });
         return { deleted, revision };
       },
+      'kv.revert-node': async (request) => (await undoLog()).revert(request),
       async *'kv.watch'({ prefix, after }, { signal }) {
         const now = localCopy().list(PREFIX, { limit: 0 }).revision;
         for await (const { key, revision, entry } of store.watch(PREFIX + prefix, { after: after ?? now, signal }))
           yield { key: key.slice(PREFIX.length), revision, entry: entry === null ? null : viewOf(entry) };
         if (!signal.aborted) throw new Fault('RN-AGENT-001', 'the agent is stopping');
       },
+    },
+    stop: async () => {
+      unsubscribe();
+      (await opening)?.close();
     },
   };
 }

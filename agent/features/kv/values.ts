@@ -1,6 +1,9 @@
 /** Values are bytes. JSON carries them as text if they are valid UTF-8, otherwise as base64. */
 import { isUtf8 } from 'node:buffer';
 
+/** The second segment keeps users' keys clear of the store's built-in rules, such as `kv/approved/`. */
+export const PREFIX = 'kv/data/';
+
 export interface JsonValue {
   readonly value: string;
   readonly encoding: 'utf8' | 'base64';

@@ -39,8 +39,9 @@ export class ChangeReports {
     if (!target.isCurrent) return;
     const sender = this.#platform.members.list().find(({ aid }) => aid === source.from);
     const isOthers = target.writer !== writerOf(source.from) && target.writerName !== sender?.name;
-    const isRoutine = via === 'undo' || (via === 's3' && kind !== 'overwritten');
-    const details = { operator: source.operator, harmsOthers: isOthers && !isRoutine };
+    // Only the sender knows whether a request came through S3. restic and rclone delete in bulk, but mostly what came through S3 too.
+    const hasExcuse = via === 's3' && kind !== 'overwritten';
+    const details = { operator: source.operator, harmsOthers: isOthers && !(hasExcuse && target.via === 's3'), hasExcuse };
     this.#platform.activity.record(source.from, kind === 'overwritten' ? 'overwrites' : 'deletions', details);
   }
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
-import { REVERT_LISTED_MAX } from '#agent/platform/revert.ts';
+import { revertReport } from '#agent/platform/revert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
@@ -158,15 +158,13 @@ export function start(platform: Platform): Service<'objects'> {
       },
       'objects.revert-node': async ({ node: suspect, since, dryRun }, { principal }) => {
         const node = await lifecycle.open();
-        if (node === undefined) return { what: 'objects', reverted: 0, skipped: 0, changes: [], skips: [] };
+        if (node === undefined) return revertReport('objects', [], []);
         await node.replicator.copyAll();
         if (!dryRun && suspect !== node.env.self && members.online().some(({ aid }) => aid === suspect)) await node.replicator.pullRestricted(suspect);
         const plan = await planRevert(node, suspect, since);
         const { reversals, skips } = dryRun ? plan : await revert(node.writer, plan, authorOf(principal));
-        const changes = reversals
-          .slice(0, REVERT_LISTED_MAX)
-          .map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
-        return { what: 'objects', reverted: reversals.length, skipped: skips.length, changes, skips: skips.slice(0, REVERT_LISTED_MAX) };
+        const changes = reversals.map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
+        return revertReport('objects', changes, skips);
       },
       'objects.dependants': ({ node }) => {
         const next = 'It can still read the data stored so far, if it gets a copy. New data gets a new key: save the output of `robonet store key` again.';

@@ -5,16 +5,16 @@ import type { Tally } from './activity-profile.ts';
 export class ActivityCounter {
   readonly #byPeer = new Map<string, Tally[]>();
 
-  add(from: string, kind: ActivityKind, { count = 1, operator, harmsOthers = false }: ActivityDetails): void {
+  add(from: string, kind: ActivityKind, { count = 1, operator, harmsOthers = false, hasExcuse = false }: ActivityDetails): void {
     if (count <= 0) return;
     const tallies = this.#byPeer.get(from) ?? [];
     let tally = tallies.find((each) => each.kind === kind && each.operator === (operator ?? null));
     if (tally === undefined) {
-      tally = { kind, operator: operator ?? null, count: 0, harmful: 0 };
+      tally = { kind, operator: operator ?? null, count: 0, harmful: 0, excused: 0 };
       this.#byPeer.set(from, [...tallies, tally]);
     }
     tally.count += count;
-    if (harmsOthers) tally.harmful += count;
+    if (harmsOthers) tally[hasExcuse ? 'excused' : 'harmful'] += count;
   }
 
   /** Removes and returns the peer's tallies. */

@@ -10,6 +10,8 @@ export interface Tally {
   count: number;
   /** Of `count`, those that deleted or replaced another node's data. */
   harmful: number;
+  /** The same, but with a claimed purpose. They are not part of `harmful`. */
+  excused: number;
 }
 
 const HOUR_MS = 3_600_000;
@@ -17,13 +19,14 @@ const HOUR_WINDOWS = 60 * LIMITS.minute;
 
 /** `isRelearning`: the peer has a past that this node does not know, so nothing counts as new for a while. */
 export function emptyActivity(isRelearning: boolean): ActivityRecord {
-  return { busiestHour: {}, relearningWindows: isRelearning ? LIMITS.relearningWindows : 0, hasHarmed: false, notices: [], hours: [] };
+  return { busiestHour: {}, relearningWindows: isRelearning ? LIMITS.relearningWindows : 0, notices: [], hours: [] };
 }
 
 export class ActivityProfile {
   readonly #record: ActivityRecord;
   #thisHour = new Map<ActivityKind, number>();
   #harm = new RecentSum(LIMITS.activityWindows);
+  #anyHarm = new RecentSum(LIMITS.activityWindows);
   #refusals = new RecentSum(LIMITS.activityWindows);
   #refusedIn = -1;
   #index = 0;
@@ -48,10 +51,11 @@ export class ActivityProfile {
   }
 
   /** `at` is the wall clock, which only labels the entry. Returns what is new about this activity, if anything. */
-  add({ kind, operator, count, harmful }: Tally, at: number): Notice | null {
+  add({ kind, operator, count, harmful, excused }: Tally, at: number): Notice | null {
     this.#log(kind, operator, count, at);
     if (operator !== null) return null;
-    if (harmful > 0 && this.#harm.add(this.#index, harmful) > LIMITS.harmUsual) this.#record.hasHarmed = true;
+    if (harmful > 0) this.#harm.add(this.#index, harmful);
+    const isMass = harmful + excused > 0 && this.#anyHarm.add(this.#index, harmful + excused) > LIMITS.harmMax;
     if (kind === 'refusals') {
       this.#refusals.add(this.#index, count);
       this.#refusedIn = this.#index;
@@ -61,13 +65,15 @@ export class ActivityProfile {
     this.#thisHour.set(kind, seen);
     const busiest = record.busiestHour[kind];
     record.busiestHour[kind] ??= seen;
+    if (isMass && !record.notices.some(({ cause }) => cause === 'harm')) return { kind, cause: 'harm' };
     if (record.relearningWindows > 0 || record.notices.some((notice) => notice.kind === kind)) return null;
     if (busiest === undefined) return { kind, cause: 'first' };
     return seen > Math.max(LIMITS.volumeMin, LIMITS.volumeFactor * busiest) ? { kind, cause: 'volume' } : null;
   }
 
   raise(notice: Notice): void {
-    this.#record.notices.push({ ...notice, windowsLeft: LIMITS.noticeWindows });
+    const others = this.#record.notices.filter(({ kind }) => kind !== notice.kind);
+    this.#record.notices = [...others, { ...notice, windowsLeft: notice.cause === 'harm' ? LIMITS.harmNoticeWindows : LIMITS.noticeWindows }];
   }
 
   endWindow(): void {
@@ -90,6 +96,7 @@ export class ActivityProfile {
     this.learn();
     this.#record.notices = [];
     this.#harm = new RecentSum(LIMITS.activityWindows);
+    this.#anyHarm = new RecentSum(LIMITS.activityWindows);
     this.#refusals = new RecentSum(LIMITS.activityWindows);
   }
 

@@ -36,3 +36,12 @@ test("a task with an operator's key is accounted to the operator", async () => {
   expect(await robonet(laptop, 'sentinel explain attic')).toMatch(/tasks started: 1, for operator \S+ \(seen by shed\)/);
   expect(problems(shed).join()).not.toContain('attic started');
 });
+
+test("a banned node's changes are listed, and reverted only with confirmation", async () => {
+  await robonet(laptop, 'kv put pump on');
+  expect(await withoutKey(shed, 'kv delete pump')).toMatchObject({ code: 0 });
+  expect((await laptop.robonet(['node', 'bar', 'shed', '--reason', 'stolen'])).err).toContain('robonet sentinel undo shed');
+  expect(await laptop.robonet(['sentinel', 'undo', 'shed', '--since', '1h'])).toMatchObject({ code: 64, err: expect.stringContaining('Add --yes.') });
+  expect(await robonet(laptop, 'sentinel undo shed --since 1h --yes')).toContain('Reverted kv values: 1.');
+  expect(await robonet(laptop, 'kv get pump')).toBe('on');
+});

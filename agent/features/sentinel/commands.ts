@@ -30,8 +30,8 @@ const subcommands: readonly VerbSpec[] = [
   },
   {
     name: 'undo',
-    summary: "revert a node's changes to objects, services, workflows and alert rules",
-    description: 'Lists the changes first, and on a terminal asks before it reverts them. What others have changed since is left alone.',
+    summary: "revert a node's changes to objects, services, workflows, alert rules and kv",
+    description: 'Lists the changes, and asks before it reverts them. What others have changed since is left alone. The node may be banned or removed.',
     arguments: [nodeArgument],
     options: [
       { flags: '--since <duration>', text: 'how far back, such as 2h (required)', parse: parseDuration },

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { revertReportSchema } from '#agent/platform/revert.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
@@ -44,6 +45,7 @@ export const undoSchema = z.strictObject({
   aid: z.string(),
   name: z.string(),
   until: z.number().describe('the time from which the span was counted back'),
+  connectedMs: z.number().nullable().describe('how long the answering node has been connected to the mesh, if that is less than the span'),
   reports: z.array(revertReportSchema),
   failures: z.array(z.strictObject({ feature: z.string(), error: z.string() })),
 });
@@ -59,12 +61,13 @@ export const contract = {
     'sentinel.release': { summary: 'Release a member on all nodes.', role: 'admin', risk: 'high', input: target, output: ordered },
     'sentinel.release-local': { summary: 'Release a peer on this node only.', role: 'admin', risk: 'write', input: target, output: ordered },
     'sentinel.undo': {
-      summary: "Revert a node's changes to objects, services, workflows and alert rules, from `sinceMs` before `until` (default: now) on.",
+      summary: "Revert a node's changes to objects, services, workflows, alert rules and kv, from `sinceMs` before `until` (default: now) on.",
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ node: nodeReference, sinceMs: z.number().positive(), until: z.number().optional(), dryRun: z.boolean().default(false) }),
       output: undoSchema,
     },
+    'sentinel.dependants': dependantsMethod,
     'sentinel.mode': { summary: 'Enforce, or only observe.', role: 'admin', risk: 'high', input: z.strictObject({ mode: modeSchema }), output: ordered },
   },
   rpc: {

@@ -40,6 +40,8 @@ export const SENTINEL_LIMITS = {
   volumeMin: 1_000,
   /** A notice lasts this many windows (24 hours). */
   noticeWindows: 17_280,
+  /** A notice of mass deletion or overwriting lasts this many (30 days), as long as the store keeps what an undo needs. */
+  harmNoticeWindows: 518_400,
   /** After an upgrade or the loss of its records, a node raises no notices about its known peers for this many windows (7 days). */
   relearningWindows: 120_960,
   /** Hourly activity entries kept per peer. */

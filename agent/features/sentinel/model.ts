@@ -34,7 +34,7 @@ export const historySchema = z.array(z.object({ at: amount, text: z.string() }))
 
 const kindSchema = z.enum(ACTIVITY_KINDS);
 
-const noticeSchema = z.object({ kind: kindSchema, cause: z.enum(['first', 'volume']) });
+const noticeSchema = z.object({ kind: kindSchema, cause: z.enum(['first', 'volume', 'harm']) });
 export type Notice = z.infer<typeof noticeSchema>;
 
 /** Up to an hour of one kind of activity. */
@@ -49,8 +49,6 @@ export const activityEntrySchema = z.object({
 const activitySchema = z.object({
   busiestHour: z.partialRecord(kindSchema, amount),
   relearningWindows: amount,
-  /** It has deleted or overwritten other nodes' objects in bulk. */
-  hasHarmed: z.boolean(),
   notices: z.array(noticeSchema.extend({ windowsLeft: amount })),
   hours: z.array(activityEntrySchema),
 });

@@ -18,11 +18,11 @@ export function problemsOf(observer: Observer): readonly Problem[] {
     }));
   const notices = sharedNotices(peers, mesh.self).map(({ target, observers, ...notice }): Problem => ({
     code: 'SENTINEL_NOTICE',
-    severity: 'notice',
+    severity: notice.cause === 'harm' ? 'warning' : 'notice',
     scope: 'mesh',
-    subject: `${target} ${notice.kind}`,
+    subject: `${target} ${notice.cause === 'harm' ? 'harm' : notice.kind}`,
     text: describeNotice(target, notice, observers),
-    next: `If that was not you, run \`robonet sentinel explain ${target}\`. This notice ends within a day.`,
+    next: `If that was not you, run \`robonet sentinel explain ${target}\`. ${notice.cause === 'harm' ? `\`robonet sentinel release ${target}\` ends this warning.` : 'This notice ends within a day.'}`,
   }));
   return [...alerts, ...notices, ...ownRestriction(observer, mesh.self)];
 }

@@ -33,6 +33,16 @@ export function start(platform: Platform): Service<'sentinel'> {
     if (peer !== undefined) return peer;
     throw new Fault('RN-AGENT-019', `${name} is not a peer of this node; a node does not observe itself`, { next: 'Run this command on another node.' });
   };
+  /** The owner may ban a node first, and undo its changes afterwards. */
+  const memberOrRemoved = (reference: string): { readonly aid: string; readonly name: string } => {
+    try {
+      return members.find(reference);
+    } catch (error) {
+      const removed = platform.node.credentials.findRemoved(reference);
+      if (removed === undefined) throw error;
+      return removed;
+    }
+  };
   const propose = async (key: string, value: string, reason: string): Promise<Ordered<null>> => {
     const { request } = await store.requestApproval({ writes: [{ kind: 'put', key, value }] }, reason);
     return { request, value: null };
@@ -50,12 +60,17 @@ export function start(platform: Platform): Service<'sentinel'> {
       },
       'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun }, { principal, signal }) => {
         includeNewMembers();
-        const { aid, name } = members.find(node);
+        const { aid, name } = memberOrRemoved(node);
         const revert = (isDryRun: boolean): ReturnType<typeof revertEverywhere> =>
           revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun }, signal);
-        const isJustified = principal.kind === 'operator' || observer.peer(aid)?.record.activity.hasHarmed === true;
-        if (!dryRun && !isJustified) refuseMassRevert(name, (await revert(true)).reports);
-        return { aid, name, until, ...(await revert(dryRun)) };
+        if (!dryRun && principal.proof === undefined && observer.mesh?.self.isConsole !== true) refuseMassRevert((await revert(true)).reports);
+        const linkedMs = Math.max(0, ...observer.peers.map(({ sample: { linkAgeMs } }) => linkAgeMs ?? 0));
+        return { aid, name, until, connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null, ...(await revert(dryRun)) };
+      },
+      'sentinel.dependants': ({ node, isBan }) => {
+        const name = members.list().find(({ aid }) => aid === node)?.name;
+        const what = 'what it has changed in objects, services, workflows, alert rules and kv';
+        return isBan && name !== undefined ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }] : [];
       },
       'sentinel.release': ({ node }) => {
         const { aid, name } = members.find(node);

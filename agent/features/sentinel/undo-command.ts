@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatLimit } from '#core/terminal/duration.ts';
+import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { UndoResult } from './contract.ts';
 
@@ -20,19 +20,22 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
   const options = { signal, timeoutMs: 0 };
   const preview = await client.call('sentinel.undo', { node, sinceMs, dryRun: true }, options);
   const would = preview.reports.flatMap(({ what, reverted, changes }) => [
-    ...changes.map(({ name, action }) => `${action}: ${name}`),
+    ...changes.map(({ name, action }) => `${action}: ${name}${name === what ? '' : ` (${what})`}`),
     ...(reverted > changes.length ? [`revert ${reverted - changes.length} more ${what}`] : []),
   ]);
   const span = `${preview.name} in the last ${formatLimit(sinceMs)}`;
+  if (preview.connectedMs !== null)
+    output.note(
+      `This node has been connected for only ${formatDuration(preview.connectedMs)}. It may lack or misdate earlier changes; a node that stayed up knows them.`,
+    );
   if (invocation.flag('dryRun')) {
-    sayWould(context, ...(would.length === 0 ? [`revert no change by ${span}`] : would));
+    if (would.length > 0 || preview.failures.length === 0) sayWould(context, ...(would.length === 0 ? [`revert no change by ${span}`] : would));
     return reportOmissions(preview, context);
   }
   let result = preview;
   if (would.length > 0) {
     output.line(printable(`Changes by ${span}:`), ...would.map((line) => printable(`  ${line}`)));
-    // A revert can itself be reverted, so a script needs no --yes.
-    if (process.stdin.isTTY && !invocation.flag('yes')) await confirm(signal);
+    if (!invocation.flag('yes')) await confirm(signal);
     output.note('Reverting.');
     result = await client.call('sentinel.undo', { node: preview.aid, sinceMs, until: preview.until, dryRun: false }, options);
   }

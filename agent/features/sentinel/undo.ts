@@ -12,13 +12,13 @@ interface Request {
   readonly dryRun: boolean;
 }
 
-/** Sentinel does not count a revert as harm, so a lone node could otherwise use one to delete an honest node's objects. */
-export function refuseMassRevert(name: string, reports: readonly RevertReport[]): void {
-  const count = reports.reduce((sum, { reverted }) => sum + reverted, 0);
+/** To the other nodes a revert is a change like any other, so without a key they would quarantine this node half-way. */
+export function refuseMassRevert(reports: readonly RevertReport[]): void {
+  const count = reports.find(({ what }) => what === 'objects')?.reverted ?? 0;
   if (count <= LIMITS.harmMax) return;
-  throw new Fault('RN-MESH-131', `reverting ${count} changes needs an operator's key, because this node has not seen ${name} do harm`, {
+  throw new Fault('RN-MESH-131', `reverting ${count} objects needs an operator's key`, {
     effect: 'Nothing was reverted.',
-    next: 'Run this command where your operator key is.',
+    next: 'Run this command where your operator key is, or on the node that created the mesh.',
   });
 }
 

@@ -59,6 +59,7 @@ export function describeFinding({ measure, seen, usualMax }: Finding): string {
 }
 
 export function describeNotice(name: string, { kind, cause }: Notice, observers: readonly string[]): string {
+  if (cause === 'harm') return `${name} deleted or overwrote more than ${LIMITS.harmMax} objects that other nodes wrote`;
   const where = PER_NODE.has(kind) ? ` on ${observers.length === 1 ? observers.join() : `${observers.length} nodes`}` : '';
   return `${name} ${ACTIVITIES[kind].did}${where}; ${cause === 'first' ? 'it never has before' : `over ${LIMITS.volumeFactor} times as many as in any hour before`}`;
 }

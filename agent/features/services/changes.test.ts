@@ -57,6 +57,15 @@ test("one node's changes are previewed and reverted", async () => {
   expect(await revert(false)).toMatchObject({ reverted: 0, skipped: 0 });
 });
 
+test('a member that erases a service and its history is named, and the service comes back', async () => {
+  const [since, { spec }] = [Date.now(), await viewOf('web')];
+  await b.platform('services').store.transact({ writes: ['definitions', 'histories'].map((table) => ({ kind: 'delete', key: `trusted/${table}/web` })) });
+  await eventually(async () => expect((await a.client.call('services.history', { name: 'web' })).slice(-2)).toMatchObject([{ spec }, { action: 'stopped' }]));
+  expect(a.node.recentEvents(3).map(({ text }) => text)).toContain('service web was stopped by b');
+  expect(await a.client.call('services.revert-node', { node: b.node.status().self.aid, since })).toMatchObject({ changes: [{ name: 'web' }], skipped: 0 });
+  expect((await viewOf('web')).spec).toEqual(spec);
+});
+
 test('a definition that an older agent stored is listed, and can be adopted and rolled back', async () => {
   const spec = { command: ['old'], replicas: 0, needs: '', on: [], env: {}, secrets: {} };
   await a.platform('services').store.put('trusted/definitions/old', { spec, previous: { ...spec, command: ['older'] } });

@@ -1,83 +1,101 @@
-/** Accounts for changes of services: in the timeline, to Sentinel, and by undoing them. */
+/** Accounts for changes of services: in the timeline, to Sentinel, and by undoing them. It keeps its own history, since a member can erase the replicated one. */
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import { DefinitionHistory } from '#agent/platform/definition-history.ts';
 import type { Principal } from '#agent/platform/principal.ts';
-import { REVERT_LISTED_MAX, type RevertReport } from '#agent/platform/revert.ts';
+import { revertReport, type RevertReport } from '#agent/platform/revert.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { MINUTE } from '#core/time/time.ts';
 import type { ServiceSpec } from './contract.ts';
-import { type Change, reversalOf } from './history.ts';
+import type { Change } from './history.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
-import { KEYS } from './records.ts';
+import { KEYS, type Records } from './records.ts';
 import type { Registry } from './registry.ts';
 import { versionOf } from './versions.ts';
 
-/** Follows the store, because a change that needs approval takes effect after its request. Returns the unsubscribe function. */
-export function watchChanges(parts: Parts): () => void {
-  const { local } = parts.records.histories;
-  let seen = local.list('').revision;
-  return parts.platform.store.onChange(KEYS.histories, () => {
-    const { entries, revision } = local.list('');
-    for (const entry of entries) if (entry.revision > seen) account(parts, entry.key, entry.value.at(-1));
-    seen = revision;
-  });
-}
+export class Changes {
+  readonly close: () => void;
+  readonly #records: Records;
+  readonly #registry: Registry;
+  readonly #history: DefinitionHistory<ServiceSpec>;
 
-function account({ platform }: Parts, name: string, change: Change | undefined): void {
-  if (change?.author === undefined) return;
-  const { authority, activity, members, clock } = platform;
-  const { author, action, spec } = change;
-  if (author.node === members.self().aid) {
-    const state = spec === null ? '' : ` (version ${versionOf(spec).slice(0, 7)}, replicas: ${String(spec.replicas)})`;
-    authority.record(author, {
-      code: 'SERVICE_CHANGED',
-      text: `service ${name}${state} was ${action === 'undone' ? 'reverted' : action}`,
-      data: { service: name },
+  /** Follows the store, because a change that needs approval takes effect after its request. */
+  constructor({ platform, records }: Parts, registry: Registry) {
+    this.#records = records;
+    this.#registry = registry;
+    this.#history = new DefinitionHistory<ServiceSpec>(platform, {
+      activity: 'services',
+      keyOf: (name) => KEYS.definitions + name,
+      describe: (name, spec, before) => {
+        const state = spec === null ? '' : ` (version ${versionOf(spec).slice(0, 7)}, replicas: ${String(spec.replicas)})`;
+        const action = this.#recorded(name, records.definitions.lastChange(name)?.revision)?.action ?? actionOf(spec, before);
+        return { code: 'SERVICE_CHANGED', text: `service ${name}${state} was ${action === 'undone' ? 'reverted' : action}`, data: { service: name } };
+      },
     });
-  } else if (Math.abs(clock.now().wall - author.at) < MINUTE && authority.rightsOf(author, subjectOf(name, spec)).isVerified) {
-    activity.record(author.node, 'services', { operator: author.key === undefined ? undefined : author.name });
+    const loop = platform.health.loop('keeping earlier versions of services');
+    const observe = (): void => void loop.run(() => this.#observe());
+    this.close = platform.store.onChange(KEYS.definitions, observe);
+    observe();
+  }
+
+  /** The replicated history, or what this node saw if that is gone. */
+  historyOf(name: string): readonly Change[] {
+    const replicated = this.#records.historyOf(name);
+    if (replicated.length > 0) return replicated;
+    return this.#history.versions(name).map(({ seenAt, value: spec, by: author }, index, all) => ({
+      at: seenAt,
+      node: author?.node ?? '',
+      action: actionOf(spec, all[index - 1]?.value ?? null),
+      spec,
+      author,
+    }));
+  }
+
+  async revert({ dryRun, ...span }: ParsedInputOf<Api['services.revert-node']>, by: Principal): Promise<RevertReport> {
+    const { entries } = await this.#records.definitions.list('');
+    this.#observe();
+    const { wanted, skips } = this.#history.planRevert(span, (name) => entries.find(({ key }) => key === name)?.value.spec ?? null);
+    const changes: RevertReport['changes'] = [];
+    const revert = async (name: string, spec: ServiceSpec | null): Promise<void> => {
+      const current = entries.find(({ key }) => key === name);
+      if (spec === null) {
+        if (!dryRun) await this.#registry.remove(name, by, 'undone');
+        return void changes.push({ name, action: 'stop it' });
+      }
+      const request = { name, spec, ifRevision: current?.revision ?? 0, skipPlacement: true, action: 'undone' } as const;
+      const { change, diff, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
+      const command = current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
+      if (needsApproval) return void skips.push({ name, reason: `its grant needs approval again; run \`${command}\`` });
+      if (change === 'unchanged') return;
+      if (!dryRun) await this.#registry.apply(request, by);
+      changes.push({ name, action: current === undefined ? 'restore it' : `change ${diff.map((line) => line.split(':')[0]).join(', ')} back` });
+    };
+    // Stopping comes first, to make room for the services that return.
+    for (const [name, spec] of [...wanted].sort(([, a], [, b]) => Number(b === null) - Number(a === null)))
+      await revert(name, spec).catch((error: unknown) => {
+        if (!isFault(error)) throw error;
+        skips.push({ name, reason: error.message });
+      });
+    return revertReport('services', changes, skips);
+  }
+
+  #observe(): void {
+    const { definitions, histories } = this.#records;
+    const note = (name: string, revision: number, spec: ServiceSpec | null): void =>
+      void this.#history.observe({ name, revision, value: spec, author: this.#recorded(name, revision)?.author, subject: subjectOf(name, spec) });
+    const { entries } = definitions.local.list('');
+    for (const { key, revision, value } of entries) note(key, revision, value.spec);
+    for (const { key, revision, value } of histories.local.list('').entries)
+      if (value.at(-1)?.spec === null && !entries.some((entry) => entry.key === key)) note(key, revision, null);
+    this.#history.observeDeletions();
+  }
+
+  /** The entry of the replicated history that was written at this revision. */
+  #recorded(name: string, revision: number | undefined): Change | undefined {
+    const [entry] = this.#records.histories.local.list(name, { limit: 1 }).entries;
+    return entry?.key === name && entry.revision === revision ? entry.value.at(-1) : undefined;
   }
 }
 
-export async function revertNode(
-  { records }: Parts,
-  registry: Registry,
-  { node, since, dryRun }: ParsedInputOf<Api['services.revert-node']>,
-  by: Principal,
-): Promise<RevertReport> {
-  const changes: RevertReport['changes'] = [];
-  const skips: RevertReport['skips'] = [];
-  const revert = async (name: string, spec: ServiceSpec | null): Promise<void> => {
-    const current = records.definitions.local.get(name);
-    if (spec === null) {
-      if (current === undefined) return;
-      if (!dryRun) await registry.remove(name, by, 'undone');
-      return void changes.push({ name, action: 'stop it' });
-    }
-    const request = { name, spec, ifRevision: current?.revision ?? 0, skipPlacement: true, action: 'undone' } as const;
-    const { change, diff, needsApproval } = await registry.apply({ ...request, dryRun: true }, by);
-    const command = current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
-    if (needsApproval) return void skips.push({ name, reason: `its grant needs approval again; run \`${command}\`` });
-    if (change === 'unchanged') return;
-    if (!dryRun) await registry.apply(request, by);
-    changes.push({ name, action: current === undefined ? 'restore it' : `change ${diff.map((line) => line.split(':')[0]).join(', ')} back` });
-  };
-  const reversals = (await records.histories.list('')).entries.map(({ key: name, value }) => ({ name, ...reversalOf(value, node, since) }));
-  // Stopping comes first, to make room for the services that return.
-  for (const reversal of reversals.sort((a, b) => Number('spec' in b && b.spec === null) - Number('spec' in a && a.spec === null))) {
-    const { name } = reversal;
-    if (reversal.kind === 'impossible') skips.push({ name, reason: reversal.why });
-    if (reversal.kind !== 'revert') continue;
-    await revert(name, reversal.spec).catch((error: unknown) => {
-      if (!isFault(error)) throw error;
-      skips.push({ name, reason: error.message });
-    });
-  }
-  return {
-    what: 'services',
-    reverted: changes.length,
-    skipped: skips.length,
-    changes: changes.slice(0, REVERT_LISTED_MAX),
-    skips: skips.slice(0, REVERT_LISTED_MAX),
-  };
+function actionOf(spec: ServiceSpec | null, before: ServiceSpec | null): Change['action'] {
+  return spec === null ? 'stopped' : before === null ? 'created' : 'updated';
 }

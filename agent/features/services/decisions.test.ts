@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Health } from './health.ts';
-import { reversalOf, rollbackVersion, withChange } from './history.ts';
+import { rollbackVersion, withChange } from './history.ts';
 import { plan } from './plan.ts';
 import { versionOf } from './versions.ts';
 
@@ -71,8 +71,7 @@ describe('history', () => {
     let history = [change('owner', 1, 'created'), change('owner', 2)];
     for (let at = 10; at < 100; at += 1) history = withChange(history, change('rogue', at));
     expect(history).toHaveLength(20);
-    expect(reversalOf(history, 'rogue', 5)).toEqual({ kind: 'revert', spec: { command: ['owner2'] } });
-    expect(reversalOf([...history, change('owner', 100)], 'rogue', 5).kind).toBe('impossible');
+    expect(history.findLast(({ node }) => node === 'owner').at).toBe(2);
   });
 });
 

@@ -1,4 +1,4 @@
-/** The list of a service's changes, and what a rollback or an undo returns to. Pure. */
+/** The list of a service's changes, and what a rollback returns to. Pure. */
 import type { Author } from '#agent/platform/author.ts';
 import type { ChangeAction, ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -33,21 +33,4 @@ const actorOf = (change: Change | undefined): string | undefined => change?.auth
 export function rollbackVersion(current: string, known: readonly string[], { proven, failed }: Pick<Plan, 'proven' | 'failed'>): string | undefined {
   const others = known.filter((version) => version !== current);
   return proven.find((version) => others.includes(version)) ?? (proven.length > 0 ? undefined : others.find((version) => !failed.includes(version)));
-}
-
-type Reversal =
-  | { readonly kind: 'untouched' }
-  | { readonly kind: 'impossible'; readonly why: string }
-  /** Null if the service did not exist. */
-  | { readonly kind: 'revert'; readonly spec: ServiceSpec | null };
-
-/** The state before a node's changes since a time. What an operator signed, or another node changed later, stays. */
-export function reversalOf(history: readonly Change[], node: string, since: number): Reversal {
-  const isSuspect = (change: Change): boolean => change.node === node && change.at >= since && change.author?.key === undefined && change.action !== 'undone';
-  if (!history.some(isSuspect)) return { kind: 'untouched' };
-  const last = history.findLastIndex((change) => !isSuspect(change));
-  if (last === history.length - 1)
-    return history[last]?.action === 'undone' ? { kind: 'untouched' } : { kind: 'impossible', why: 'somebody else has changed it since' };
-  if (last < 0 && history[0]?.action !== 'created') return { kind: 'impossible', why: 'its history does not reach back that far' };
-  return { kind: 'revert', spec: history[last]?.spec ?? null };
 }

@@ -2,7 +2,7 @@
 import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
-import { revertNode, watchChanges } from './changes.ts';
+import { Changes } from './changes.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
 import { errors } from './errors.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
@@ -34,6 +34,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records), volumes, publisher };
   const supervisor = supervisorOf(platform, publisher);
   const registry = new Registry(parts);
+  const changes = new Changes(parts, registry);
   const scheduler = new Scheduler(parts);
   const problems = new Problems(parts);
   const local = new LocalReplicas(parts, secrets, supervisor);
@@ -49,7 +50,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     local.sync();
   };
   volumes.serve((name) => nodes.demandOf(name), onChange);
-  const subscriptions = [store.onChange('', onChange), members.onChange(onChange), watchChanges(parts)];
+  const subscriptions = [store.onChange('', onChange), members.onChange(onChange), changes.close];
   health.every("following this node's services", LIMITS.checkMs, () => local.sync());
   health.every('looking for data in service folders', LIMITS.folderScanMsMin, () => folders.publish(local.report()).catch(ignoreLostQuorum));
   health.every('loading images for failover', LIMITS.preloadMs, () => preloadImages(parts));
@@ -85,10 +86,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.rollback': ({ name }, { principal }) => registry.rollBack(name, principal),
       'services.stop': async ({ name }, { principal, signal }) => ({ unconfirmed: await registry.stop(name, principal, signal) }),
       'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
-      'services.revert-node': (input, { principal }) => revertNode(parts, registry, input, principal),
+      'services.revert-node': (input, { principal }) => changes.revert(input, principal),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
-      'services.history': ({ name }) => listHistory(parts, name),
+      'services.history': ({ name }) => listHistory(parts, changes, name),
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
         if (named === undefined) records.find(query.name);

@@ -1,6 +1,7 @@
 /** What `services.list` and `services.history` return. They read the local copy of the store, so they need no quorum. */
 import { describePrincipal } from '#agent/platform/principal.ts';
 import type { Entry } from '#mesh/store/types.ts';
+import type { Changes } from './changes.ts';
 import type { HistoryEntry, ReplicaStatus, ServiceView } from './contract.ts';
 import { leftBehind } from './left-data.ts';
 import type { Reports } from './nodes.ts';
@@ -15,13 +16,12 @@ export function listServices(parts: Parts, name: string | undefined): Promise<Se
   return Promise.all(entries.map((entry) => viewOf(parts, entry, reports)));
 }
 
-export function listHistory({ records, nodes }: Parts, only: string | undefined): HistoryEntry[] {
-  if (only !== undefined && records.historyOf(only).length === 0) records.find(only);
-  const { entries } = records.histories.local.list('');
-  return entries.flatMap(({ key: name, value: changes }) => {
-    if (only !== undefined && only !== name) return [];
+export function listHistory({ records, nodes }: Parts, changes: Changes, only: string | undefined): HistoryEntry[] {
+  if (only !== undefined && changes.historyOf(only).length === 0) records.find(only);
+  const names = only === undefined ? records.histories.local.list('').entries.map(({ key }) => key) : [only];
+  return names.flatMap((name) => {
     const { proven, failed } = records.placementOf(name);
-    return changes.map(({ at, action, spec, author }): HistoryEntry => {
+    return changes.historyOf(name).map(({ at, action, spec, author }): HistoryEntry => {
       const version = spec && versionOf(spec);
       const outcome = failed.includes(version ?? '') ? 'failed' : proven.includes(version ?? '') ? 'healthy' : null;
       return {

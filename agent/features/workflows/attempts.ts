@@ -96,7 +96,7 @@ export class Attempts {
     const { features, members, settings, authority } = platform;
     const { aid, name } = members.self();
     const kind = kindOf(request.activity);
-    const admin = (await needsAdmin(features, request.activity)) ? this.#authorizations.adminOf(request) : undefined;
+    const admin = (await needsAdmin(features, request.activity)) ? await this.#authorizations.adminOf(request) : undefined;
     const isAuthorized = admin !== undefined;
     const principal = admin ?? authority.ofAuthor(request.author, subjectOf(request.version), `workflow ${request.workflow ?? request.run}`);
     if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };

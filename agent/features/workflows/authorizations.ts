@@ -7,11 +7,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Author } from '#agent/platform/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { SESSION_MS } from '#agent/platform/session.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { defaultsOf } from './check.ts';
 import type { AttemptRequest } from './contract.ts';
 import { type Activity, activityOf, isGranted, type Workflow } from './definition.ts';
 import { referencesOf, render, renderDeep, type Scope, splitTemplate } from './expressions.ts';
+import { approvalSubject, canStart } from './gates.ts';
 import { renderActivity, withoutScript } from './render.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
 import { toText } from './values.ts';
@@ -24,6 +26,8 @@ interface Permit {
   readonly inputs: Readonly<Record<string, string>>;
   /** Absent if an older agent recorded it. */
   readonly author?: Author | undefined;
+  /** The approval steps that the run reuses from the one that it retries. */
+  readonly approved?: readonly string[] | undefined;
 }
 
 export class Authorizations {
@@ -67,8 +71,8 @@ export class Authorizations {
       }
   }
 
-  /** The admin for whom the step acts, if the request is that step as they allowed it. Throws if they have lost the role. */
-  adminOf({ run, version, step, role, activity }: AttemptRequest): Principal | undefined {
+  /** The admin for whom the step acts, if the request is that step as they allowed it. Throws if they have lost the role, or an approval is missing. */
+  async adminOf({ run, version, step, role, activity }: AttemptRequest): Promise<Principal | undefined> {
     if (this.#get(`run ${run}`) === undefined) this.noteTriggeredRuns();
     const permit = this.#get(`run ${run}`);
     if (permit === undefined || versionOf(permit.workflow) !== version) return undefined;
@@ -80,7 +84,23 @@ export class Authorizations {
     const principal = authority.ofAuthor(author, subjectOf(version), `workflow ${workflow.name}`);
     if (author !== undefined && authority.rightsOf(author, subjectOf(version)).role !== 'admin')
       throw new Fault('RN-MESH-131', `this step needs the role admin, which ${author.name} no longer has`);
+    const isApproved = (): boolean => canStart(workflow, step, role === 'compensate', (gate) => this.#isApproved(run, gate, permit));
+    // This node's copy of the store may not have the answer yet.
+    if (!isApproved() && !(await this.#platform.store.get('trusted/decisions').then(isApproved)))
+      throw new Fault('RN-MESH-131', 'this step needs the role admin, and no admin has signed the approval before it');
     return { ...principal, role: 'admin' };
+  }
+
+  /** Any member can write an answer or ask for a step, so only an admin's signature counts. One from before the permit could use an old session. */
+  #isApproved(run: string, gate: string, { approved = [], author: permitted }: Permit): boolean {
+    if (permitted === undefined || approved.includes(gate)) return true;
+    const { authority, members } = this.#platform;
+    return this.#repositories.some(({ decisions }) => {
+      const author = decisions.get(`${run}/${gate}`)?.author;
+      if (author === undefined || (author.node !== members.self().aid && author.at < permitted.at - SESSION_MS)) return false;
+      const { role, isVerified } = authority.rightsOf(author, approvalSubject(run, gate));
+      return role === 'admin' && isVerified;
+    });
   }
 
   #get(id: string): Permit | undefined {

@@ -1,4 +1,5 @@
 /** Follows the changes to saved workflows, so that they appear in the timeline and can be undone. */
+import { stepOf } from '#agent/features/plans/graph.ts';
 import type { Author } from '#agent/platform/author.ts';
 import { DefinitionHistory } from '#agent/platform/definition-history.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -30,6 +31,8 @@ export class History {
     this.#authorizations = authorizations;
     this.#history = new DefinitionHistory<Saved>(platform, {
       activity: 'workflows',
+      keyOf: (name) => `trusted/saved/${name}`,
+      expires: ({ record: { schedule } }) => schedule !== undefined && stepOf(schedule.steps, 'schedule')?.timing.kind === 'once',
       describe: (name, saved, before) => {
         const sentence = (saved ?? before)?.record.schedule?.sentence;
         const what = sentence === undefined ? `workflow ${name}` : `${name} ("${sentence}")`;
@@ -101,5 +104,6 @@ export class History {
       if (found !== null) note(key, revision, found, value.author, subjectOf(value.version));
     }
     for (const { key, revision, value } of removed.list()) if (saved.get(key) === undefined) note(key, revision, null, value, removalOf(key));
+    this.#history.observeDeletions();
   }
 }

@@ -57,7 +57,7 @@ export const runRecord = z.object({
 });
 
 export const activeRecord = z.object({ workflow: z.string(), cancelledBy: z.string().nullable() });
-export const decisionRecord = z.object({ approved: z.boolean(), by: z.string() });
+export const decisionRecord = z.object({ approved: z.boolean(), by: z.string(), author: authorSchema.optional() });
 
 /** The sentence and plan that a schedule was made from, and the machines that its node names referred to. */
 export const scheduleRecord = z.object({

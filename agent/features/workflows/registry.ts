@@ -79,23 +79,25 @@ export class Registry {
     if (!(await this.#isPrivileged(workflow))) return { ...run, author: authority.sign(caller, subjectOf(run.version)) };
     const own = { ...run, origin: members.self().aid, author: authority.sign(authority.forAdminWork(caller), subjectOf(run.version)) };
     if (dryRun) return own;
+    const retried = run.retry === null ? [] : [...this.#repository.stepsOf(run.retry.of)];
+    const approved = retried.flatMap(([step, { state }]) => (state === 'succeeded' && workflow.steps[step]?.approval !== undefined ? [step] : []));
     if (run.origin !== own.origin && authority.isAdmin(caller))
       try {
-        await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, workflow, inputs: run.inputs });
+        await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, workflow, inputs: run.inputs, approved });
         return { ...own, origin: run.origin };
       } catch (error) {
         // That node is down, older, or has no proof of the admin.
         if (!isFault(error)) throw error;
       }
-    this.#authorizations.allowRun(run.id, { workflow, inputs: run.inputs, author: own.author });
+    this.#authorizations.allowRun(run.id, { workflow, inputs: run.inputs, approved, author: own.author });
     return own;
   }
 
   /** The other end of `authorize`. */
-  permit(run: string, workflow: Workflow, inputs: Readonly<Record<string, string>>, caller: Principal): void {
+  permit(run: string, workflow: Workflow, inputs: Readonly<Record<string, string>>, approved: readonly string[], caller: Principal): void {
     const { authority } = this.#platform;
     if (!authority.isAdmin(caller)) throw new Fault('RN-MESH-131', `only an admin can permit a run; ${caller.name} is none`);
-    this.#authorizations.allowRun(run, { workflow, inputs, author: authority.sign(caller, subjectOf(versionOf(workflow))) });
+    this.#authorizations.allowRun(run, { workflow, inputs, approved, author: authority.sign(caller, subjectOf(versionOf(workflow))) });
   }
 
   async apply(workflow: Workflow, caller: Principal, dryRun: boolean): Promise<WorkflowView> {

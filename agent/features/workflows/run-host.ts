@@ -151,8 +151,8 @@ export class RunHost implements Host {
     try {
       for (;;) {
         signal.throwIfAborted();
-        const decision = decisions.get(id);
-        if (decision !== undefined) return decision.approved ? { output: decision } : { output: decision, error: `rejected by ${decision.by}` };
+        const { approved, by } = decisions.get(id) ?? {};
+        if (by !== undefined) return { output: { approved, by }, ...(approved !== true && { error: `rejected by ${by}` }) };
         await wakeup.sleep(60_000, signal);
       }
     } finally {

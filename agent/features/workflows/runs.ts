@@ -8,6 +8,7 @@ import { suggest } from './check.ts';
 import type { ApprovalView, RunView } from './contract.ts';
 import type { Workflow } from './definition.ts';
 import { errors } from './errors.ts';
+import { approvalSubject } from './gates.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import type { RunRecord } from './records.ts';
 import type { Registry } from './registry.ts';
@@ -110,7 +111,9 @@ export class Runs {
         throw new Fault(errors['RN-WORKFLOW-003'], `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`);
       await this.#registry.requireAdminOf(await this.find(found.run), caller);
       const key = `${found.run}/${found.step}`;
-      const decision = decisions.put(key, { approved, by: fixedName(caller) ?? this.#platform.members.self().name });
+      const { authority } = this.#platform;
+      const author = approved ? authority.sign(authority.forAdminWork(caller), approvalSubject(found.run, found.step)) : undefined;
+      const decision = decisions.put(key, { approved, by: fixedName(caller) ?? this.#platform.members.self().name, author });
       if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)]))) return found;
     }
   }

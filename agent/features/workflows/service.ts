@@ -119,8 +119,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     },
     rpc: {
       'workflows.attempt': ({ waitMs, ...request }, { from }) => attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
-      'workflows.permit': ({ run, workflow, inputs }, { principal }) => {
-        registry.permit(run, workflow as Workflow, inputs, principal);
+      'workflows.permit': ({ run, workflow, inputs, approved }, { principal }) => {
+        registry.permit(run, workflow as Workflow, inputs, approved, principal);
         return null;
       },
       'workflows.stop': (attempt) => attempts.stop(attempt),

@@ -10,7 +10,7 @@ import { approvalWords, approvedOutcome, stagedKey } from '#mesh/store/approved.
 import { encodeMutation } from '#mesh/store/codec.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
 import type { StoreState } from '#mesh/store/state.ts';
-import { type Change, type Check, type Committed, type Entry, type Mutation, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
+import { type AppliedChange, type Change, type Check, type Committed, type Entry, type Mutation, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { holdLease } from './held-lease.ts';
 import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from './store.ts';
@@ -49,6 +49,12 @@ export class NodeStore implements Store {
 
   used(prefix: string): number {
     return this.#feed.state.used(prefix);
+  }
+
+  /** The changes under a prefix after a revision, as far back as this node still has them in memory. Oldest first. */
+  recentChanges(prefix: string, after = 0): readonly AppliedChange[] {
+    const { history } = this.#feed.state;
+    return history.after(Math.max(after, history.floor), prefix) ?? [];
   }
 
   observe(state: StoreState | null): void {

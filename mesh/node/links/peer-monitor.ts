@@ -16,11 +16,11 @@ export interface MemberSample {
   readonly voter: boolean;
   /** Verified or invited. */
   readonly isOwnerAdmitted: boolean;
+  /** The owner works from it: it created the mesh, or an admin's latest signed request came from it. */
+  readonly isConsole: boolean;
 }
 
 export interface PeerSample extends MemberSample {
-  /** The owner works from it: it created the mesh, or an admin's latest signed request came from it. */
-  readonly isConsole: boolean;
   readonly liveness: Liveness;
   /** Null without a link. */
   readonly linkAgeMs: Millis | null;
@@ -53,17 +53,17 @@ export class PeerMonitor {
   /** Resets the counters. Null without a mesh. */
   sample(): MeshSample | null {
     const { mesh, now } = this.#node;
-    const self = this.#member(this.#node.self.text);
-    if (mesh === null || self === undefined) return null;
+    if (mesh === null) return null;
     const signed = [...mesh.approvals.requests.values()].findLast((state) => confirmedBy(mesh.approvals, state) !== undefined);
     const signedAt = signed && aidText(signed.request.host);
+    const self = this.#member(this.#node.self.text, signedAt);
+    if (self === undefined) return null;
     const peers: PeerSample[] = [];
     for (const peer of this.#node.peers.values()) {
-      const member = this.#member(peer.text);
+      const member = this.#member(peer.text, signedAt);
       if (member === undefined) continue;
       peers.push({
         ...member,
-        isConsole: peer.text === signedAt || mesh.member(peer.text)?.record === null,
         liveness: this.#presence.livenessOf(peer.text),
         linkAgeMs: peer.session === null ? null : now.mono - peer.linkedAt,
         rttMs: peer.rttMs,
@@ -105,9 +105,17 @@ export class PeerMonitor {
     return key !== undefined && verifyObject(this.#node.crypto, key, LABELS.report, report);
   }
 
-  #member(aid: string): MemberSample | undefined {
+  #member(aid: string, signedAt: string | undefined): MemberSample | undefined {
     const member = this.#node.mesh?.member(aid);
-    return member && { aid, name: member.name, voter: member.voter, isOwnerAdmitted: admissionOf(member) !== 'unattended' };
+    return (
+      member && {
+        aid,
+        name: member.name,
+        voter: member.voter,
+        isOwnerAdmitted: admissionOf(member) !== 'unattended',
+        isConsole: aid === signedAt || member.record === null,
+      }
+    );
   }
 }
 

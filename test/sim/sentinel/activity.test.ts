@@ -51,7 +51,7 @@ test("overwriting others' objects raises an alert and then a quarantine, also on
   world.run(1, effects);
   expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
   world.run(HOUR / 4);
-  const notice = 'n4 overwrote objects; it never has before';
+  const notice = 'n4 deleted or overwrote more than 400 objects that other nodes wrote';
   expect(problems(world, 4)).toEqual([notice, expect.stringContaining('Sentinel on n0, n1, n2, n3 has quarantined n4: 500 deletions and overwrites')]);
   world.run(HOUR / 4 + 24);
   expect([stages(world, 4), problems(world, 4)]).toEqual(['normal normal normal normal -', [notice]]);
@@ -81,7 +81,7 @@ test.each([
   const notices = [];
   const observer = new Observer({ summary: () => undefined, noticed: (_, notice) => notices.push(notice) }, savedFrom(peers[0].record));
   observer.observe(mesh);
-  observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0 }], 0);
+  observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0, excused: 0 }], 0);
   expect([notices, observer.peer('1').record.activity.hours.length]).toEqual([[], 1]);
 });
 
@@ -89,7 +89,8 @@ test('routine work does not displace a rare deletion from the list', () => {
   const world = started(2);
   world.run(1, [does(1, 'deletions', 1)]);
   const [observer] = world.observers;
-  for (let hour = 0; hour < 100; hour += 1) observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0 }], hour * 3_600_000);
+  for (let hour = 0; hour < 100; hour += 1)
+    observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0, excused: 0 }], hour * 3_600_000);
   const { hours } = observer.peer('1').record.activity;
   expect([hours.length, hours[0].kind]).toEqual([48, 'deletions']);
 });

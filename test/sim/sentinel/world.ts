@@ -14,7 +14,7 @@ export type Effect = (link: Link, from: number, to: number) => void;
 
 /** The node asks the observer for something. */
 export function ask(link: Link, kind: ActivityKind, count: number, details: Partial<Tally> = {}): void {
-  link.asked.push({ kind, count, operator: null, harmful: 0, ...details });
+  link.asked.push({ kind, count, operator: null, harmful: 0, excused: 0, ...details });
 }
 
 export const HOUR = 60 * LIMITS.minute;
@@ -36,7 +36,13 @@ export class World {
   constructor(size: number, seed = 'test') {
     this.rng = createRng(seed);
     const isVoter = (at: number): boolean => (size < 3 ? at === 0 : size === 3 || (at >= 1 && at <= 3));
-    const members = Array.from({ length: size }, (_, at) => ({ aid: String(at), name: `n${at}`, voter: isVoter(at), isOwnerAdmitted: true }));
+    const members = Array.from({ length: size }, (_, at) => ({
+      aid: String(at),
+      name: `n${at}`,
+      voter: isVoter(at),
+      isOwnerAdmitted: true,
+      isConsole: at === 0,
+    }));
     this.isOff = members.map(() => false);
     this.#views = members.map((self) => ({
       self,
