@@ -31,6 +31,9 @@ export const suites: Readonly<Record<string, Suite>> = {
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
+  'sentinel-undo': async (options) => (await import('./sentinel/run.ts')).runUndo(options),
+  'sentinel-honest': async (options) => (await import('./sentinel/run.ts')).runHonest(options),
+  'sentinel-detection': async (options) => (await import('./sentinel/run.ts')).runDetection(options),
   sentences: async (options) => (await import('./sentences/run.ts')).run(options),
   ui: async (options) => (await import('./ui/run.ts')).run(options),
   voice: async (options) => (await import('./voice/run.ts')).runAccuracy(options),

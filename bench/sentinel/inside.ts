@@ -1,4 +1,4 @@
-/** Four real agents in a network namespace, driven only by the real command line, restic and rclone: `inside.ts ROBONET DIVISOR`. */
+/** Four real agents in a network namespace, driven only by the real command line, restic and rclone: `inside.ts ROBONET PART DIVISOR`. */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -6,18 +6,20 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { PeerView } from '#agent/features/sentinel/contract.ts';
+import type { PeerView, UndoResult } from '#agent/features/sentinel/contract.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
+
+type Undone = Readonly<Record<'objects' | 'reverted' | 'intact', number>>;
 
 export interface AgentFigures {
   readonly honest: Readonly<Record<'pruned' | 'synced' | 'alerts' | 'quarantines', number>>;
   /** `seconds` runs from the start of the command to the last observer's quarantine; null if one has none. */
-  readonly attack: Readonly<Record<'objects' | 'overwritten' | 'intact', number>> & { readonly seconds: number | null };
-  readonly undoAll: Readonly<Record<'overwritten' | 'intact' | 'seconds', number>>;
+  readonly attack: Undone & { readonly seconds: number | null };
+  readonly undoAll: Undone;
 }
 
-const [program = '', divisor = '1'] = process.argv.slice(2);
+const [program = '', part = '', divisor = '1'] = process.argv.slice(2);
 const OBJECTS = 10_000 / Number(divisor);
 const DELETED = 2_000 / Number(divisor);
 const KEPT = 10;
@@ -40,11 +42,7 @@ const agents = NODES.map((name, index) => {
 });
 try {
   await formMesh();
-  const honest = await honestWork();
-  writeFiles('original', OBJECTS, (index) => [String(index), `original ${index}`]);
-  writeFiles('garbage', OBJECTS, (index) => [String(index), randomBytes(16).toString('hex')]);
-  await sh('laptop', 'robonet store put original photos');
-  const figures: AgentFigures = { honest, attack: await attack(), undoAll: await undoAll() };
+  const figures = await { honest: honestWork, attack, undoAll }[part as keyof AgentFigures]();
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
   await Promise.all(agents.filter((child) => child.kill()).map((child) => once(child, 'exit')));
@@ -54,7 +52,10 @@ try {
 async function sh(node: Node, script: string): Promise<string> {
   const env = { PATH: process.env['PATH'], HOME: join(folder, node, 'home'), PROGRAM: program, SOCKET: join(folder, node, 'agent.sock') };
   const prelude = 'robonet() { "$PROGRAM" --socket "$SOCKET" "$@"; }; mkdir -p "$HOME"';
+  const beganAt = performance.now();
   const { stdout } = await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', `${prelude}; ${script}`], { cwd: folder, env, maxBuffer: 2 ** 26 });
+  const seconds = (performance.now() - beganAt) / 1_000;
+  if (seconds > 3) process.stderr.write(`${seconds.toFixed(0)} s on ${node}: ${script.slice(-70)}\n`);
   return stdout.trim();
 }
 
@@ -100,36 +101,38 @@ async function honestWork(): Promise<AgentFigures['honest']> {
 }
 
 async function attack(): Promise<AgentFigures['attack']> {
+  await storeOriginals();
   const beganAt = Date.now();
   await sh('shed', 'robonet store put garbage photos || true');
   const observers = NODES.filter((name) => name !== 'shed');
   const views = await Promise.all(observers.map(async (name) => JSON.parse(await sh(name, 'robonet sentinel explain shed --json')) as PeerView));
   const times = views.flatMap(({ history }) => history.find(({ text }) => text.includes('is quarantined'))?.at ?? []);
-  const overwritten = OBJECTS - (await countIntact());
-  await undoSince(beganAt);
-  const seconds = times.length < observers.length ? null : (Math.max(...times) - beganAt) / 1_000;
-  return { objects: OBJECTS, seconds, overwritten, intact: await countIntact() };
+  return { ...(await undo()), seconds: times.length < observers.length ? null : (Math.max(...times) - beganAt) / 1_000 };
 }
 
 async function undoAll(): Promise<AgentFigures['undoAll']> {
-  await sh('laptop', 'robonet sentinel mode observe; robonet sentinel release shed');
-  const beganAt = Date.now();
-  await retry('shed', 'robonet store put garbage photos');
-  const overwritten = OBJECTS - (await countIntact());
-  const undoneAt = Date.now();
-  await undoSince(beganAt);
-  return { overwritten, seconds: (Date.now() - undoneAt) / 1_000, intact: await countIntact() };
+  await sh('laptop', 'robonet sentinel mode observe');
+  await storeOriginals();
+  await sh('shed', 'robonet store put garbage photos');
+  return undo();
 }
 
-async function undoSince(at: number): Promise<void> {
-  const since = `${Math.ceil((Date.now() - at) / 1_000) + 5}s`;
-  await sh('laptop', `robonet sentinel undo shed --since ${since}`);
+async function storeOriginals(): Promise<void> {
+  writeFiles('original', OBJECTS, (index) => [String(index), `original ${index}`]);
+  writeFiles('garbage', OBJECTS, (index) => [String(index), randomBytes(16).toString('hex')]);
+  await sh('laptop', 'robonet store put original photos');
 }
 
-/** Downloads all objects on a third node and compares their contents. */
-async function countIntact(): Promise<number> {
-  await sh('attic', 'rm -rf copy; robonet store get photos copy');
-  return Array.from({ length: OBJECTS }).filter((_, index) => readFileSync(join(folder, 'copy', String(index)), 'utf8') === `original ${index}`).length;
+/** Afterwards a third node downloads all objects, and their contents are compared. */
+async function undo(): Promise<Undone> {
+  const { reports } = JSON.parse(await sh('laptop', 'robonet sentinel undo shed --since 2h --yes --json')) as UndoResult;
+  await sh('attic', 'robonet store get photos copy');
+  const isIntact = (_: unknown, index: number): boolean => readFileSync(join(folder, 'copy', String(index)), 'utf8') === `original ${index}`;
+  return {
+    objects: OBJECTS,
+    reverted: reports.find(({ what }) => what === 'objects')?.reverted ?? 0,
+    intact: Array.from({ length: OBJECTS }).filter(isIntact).length,
+  };
 }
 
 function writeFiles(name: string, count: number, fileAt: (index: number) => readonly [path: string, text: string]): void {

@@ -10,14 +10,33 @@ import { measureThroughput } from './throughput.ts';
 const PAIRS_PER_ROUND = 6;
 const PEER_DAYS_OF_TEN_IN_A_WEEK = 70;
 
-/** Tune on `--brief`, which has its own seeds. */
-export async function run({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
-  const beganAt = performance.now();
-  const detection = brief ? scoreDetection(100, 'tuning') : scoreDetection(1_000, 'scoring');
-  const seconds = Math.round((performance.now() - beganAt) / 1_000);
+/** The timed figures: the cost per call, and how soon a member that overwrites objects is stopped. */
+export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
   const throughput = await measureThroughput(rounds * PAIRS_PER_ROUND);
-  const agents = (await measuredInLab('bench/sentinel/inside.ts', robonetProgram(), brief ? '4' : '1')) as AgentFigures;
-  const { honest, attack, undoAll } = agents;
+  const cost = `calls per CPU second: ${Math.round(throughput.on)} with Sentinel, ${Math.round(throughput.off)} without; median loss ${(100 * throughput.loss).toFixed(1)} %`;
+  say(cost);
+  const attack = await withAgents('attack', brief);
+  const stop = `a member starts to overwrite ${attack.objects} objects: quarantined on all nodes after ${attack.seconds?.toFixed(1) ?? 'no'} s; undo reverts ${attack.reverted}, and ${attack.intact} are intact`;
+  return { figures: { throughput, attack }, table: `${cost}\n${stop}` };
+}
+
+export async function runUndo({ brief }: SuiteOptions): Promise<SuiteResult> {
+  const figures = await withAgents('undoAll', brief);
+  return {
+    figures,
+    table: `in observe-only mode a member overwrites ${figures.objects} objects; undo reverts ${figures.reverted}, and ${figures.intact} are intact`,
+  };
+}
+
+export async function runHonest({ brief }: SuiteOptions): Promise<SuiteResult> {
+  const figures = await withAgents('honest', brief);
+  const { pruned, synced, alerts, quarantines } = figures;
+  return { figures, table: `without a key, restic prune deleted ${pruned} objects and rclone sync ${synced}; ${alerts} alerts, ${quarantines} quarantines` };
+}
+
+/** Tune on `--brief`, which has its own seeds. */
+export function runDetection({ brief }: SuiteOptions): SuiteResult {
+  const detection = brief ? scoreDetection(100, 'tuning') : scoreDetection(1_000, 'scoring');
   const { attacks, falseEpisodes, confounders } = detection;
   const loud = attacks.filter(({ isLoud }) => isLoud);
   const rows = [...Map.groupBy(attacks, ({ name }) => name)].map(([name, episodes]) => {
@@ -25,17 +44,17 @@ export async function run({ brief, rounds }: SuiteOptions): Promise<SuiteResult>
     return [name, `${times.length} of ${episodes.length}`, times.length === 0 ? '' : String(median(times))];
   });
   const lines = [
-    `Sentinel: ${detection.peerDays} peer-days with ${confounders} confounders, simulated in ${seconds} s`,
+    `Sentinel: ${detection.peerDays} peer-days with ${confounders} confounders`,
     ...renderTable([{ heading: 'attack' }, { heading: 'quarantined' }, { heading: 'median, s' }], rows),
     `quarantine precision ${(caught(attacks).length / (caught(attacks).length + falseEpisodes.quarantine)).toFixed(3)}, recall of loud attacks ${(caught(loud).length / loud.length).toFixed(3)}`,
     `false quarantines ${falseEpisodes.quarantine}, false disconnects ${falseEpisodes.disconnect}`,
     `false alerts per ten nodes and week ${((falseEpisodes.alert * PEER_DAYS_OF_TEN_IN_A_WEEK) / detection.peerDays).toFixed(2)}`,
-    `calls per CPU second: ${Math.round(throughput.on)} with Sentinel, ${Math.round(throughput.off)} without; median loss ${(100 * throughput.loss).toFixed(1)} %`,
-    `real agents, honest work without a key: restic prune deleted ${honest.pruned} objects, rclone sync ${honest.synced}; ${honest.alerts} alerts, ${honest.quarantines} quarantines`,
-    `a member overwrites ${attack.objects} objects: quarantined on all nodes after ${attack.seconds?.toFixed(1) ?? 'no'} s and ${attack.overwritten} objects; ${attack.intact} intact after undo`,
-    `in observe-only mode it overwrites ${undoAll.overwritten}; ${undoAll.intact} intact after undo, which takes ${undoAll.seconds.toFixed(1)} s`,
   ];
-  return { figures: { detection, throughput, agents }, table: lines.join('\n') };
+  return { figures: detection, table: lines.join('\n') };
+}
+
+async function withAgents<Part extends keyof AgentFigures>(part: Part, brief: boolean): Promise<AgentFigures[Part]> {
+  return (await measuredInLab('bench/sentinel/inside.ts', robonetProgram(), part, brief ? '10' : '1')) as AgentFigures[Part];
 }
 
 function caught(attacks: Detection['attacks']): readonly number[] {
