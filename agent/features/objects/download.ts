@@ -115,10 +115,13 @@ export async function download(object: ObjectInfo, path: string, { client, signa
     const target = size > LINK_BYTES_MAX ? Buffer.alloc(0) : await buffer(client.stream('objects.get', { name, version }, { signal }));
     if (target.length === 0 || target.includes(0)) throw new Fault(errors['RN-OBJECT-005'], `"${name}" is marked as a link, but its content is not a path`);
     await rm(partial, { force: true });
-    await symlink(target, partial);
+    await symlink(target, partial).catch((error: NodeJS.ErrnoException) => {
+      ignoreUnsupported(error);
+      throw new Fault(errors['RN-OBJECT-006'], `the disk of ${path} cannot hold links`, { cause: error });
+    });
     await lutimes(partial, new Date(), timeOf(mtimeOf(object)));
     await beforeReplacing();
-    return rename(partial, bytesOf(path));
+    return moveIntoPlace(partial, path);
   }
   const { mode } = attributesOf(object);
   const file = await open(partial, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600);
@@ -141,12 +144,22 @@ export async function download(object: ObjectInfo, path: string, { client, signa
     await file.utimes(new Date(), timeOf(mtimeOf(object)));
     await file.sync();
     await beforeReplacing();
-    await rename(partial, bytesOf(path));
+    await moveIntoPlace(partial, path);
     // Only now, because a read-only partial file could not be resumed.
     if (mode !== undefined) await file.chmod(mode & FILE_MODE_BITS).catch(ignoreUnsupported);
   } finally {
     await file.close();
   }
+}
+
+/** exFAT refuses a name with a character such as `:` by EINVAL, or by ENOENT under FUSE. */
+async function moveIntoPlace(partial: Buffer, path: string): Promise<void> {
+  await rename(partial, bytesOf(path)).catch(async (error: NodeJS.ErrnoException) => {
+    if (!['EINVAL', 'ENOENT'].includes(error.code ?? '')) throw error;
+    // If the partial file is gone, that was the cause.
+    await rm(partial);
+    throw new Fault(errors['RN-OBJECT-006'], `the disk does not accept the name ${path}; download it by itself, under another name`, { cause: error });
+  });
 }
 
 /** Node takes a negative number for the present, and a Date has only milliseconds. */

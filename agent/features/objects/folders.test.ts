@@ -9,7 +9,7 @@ import { objectName } from './contract.ts';
 import { hasContentOf } from './etag.ts';
 import { bytesOf, encodePath } from './local-path.ts';
 
-// Below a folder named exfat, a path finds an existing entry whatever its case.
+// Below a folder named exfat, a path finds an existing entry whatever its case, and a name cannot contain a colon.
 vi.mock('node:fs/promises', async (original) => {
   const real = await original();
   const find = (folder, part) => (existsSync(folder) && readdirSync(folder).find((name) => name.toLowerCase() === part.toLowerCase())) || part;
@@ -18,7 +18,9 @@ vi.mock('node:fs/promises', async (original) => {
     return rest === undefined ? given : rest.split('/').reduce((folder, part) => join(folder, find(folder, part)), `${root}/exfat`);
   };
   const onePath = ['lstat', 'open', 'mkdir', 'readdir', 'utimes', 'chmod'].map((name) => [name, (first, ...rest) => real[name](resolve(first), ...rest)]);
-  return { ...real, ...Object.fromEntries(onePath), rename: (from, to) => real.rename(resolve(from), resolve(to)) };
+  const rename = (from, to) =>
+    /\/exfat\/.*:/.test(String(to)) ? Promise.reject(Object.assign(new Error('EINVAL'), { code: 'EINVAL' })) : real.rename(resolve(from), resolve(to));
+  return { ...real, ...Object.fromEntries(onePath), rename };
 });
 
 let mesh, agent;
@@ -181,6 +183,8 @@ test('names that a disk cannot tell apart do not overwrite each other', async ()
     expect(sh('cat exfat/A.jpg exfat/[Dd]/*')).toBe('upper\nfirst\nother\n');
   }
   expect((await json('get', 'cased', path('exact'))).done).toHaveLength(5);
+  expect((await store('get', 'cased/A.jpg', path('exfat/12:00.jpg'))).err).toContain('does not accept the name');
+  expect(sh('ls -A exfat')).not.toContain('.part');
 });
 
 test('a copy whose times were rounded is neither downloaded again nor left out of a mirror', async () => {
