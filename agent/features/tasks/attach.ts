@@ -1,5 +1,6 @@
 /** A client's connection to a task: its whole output and its standard input. */
 import { isFault } from '#core/errors/fault.ts';
+import { coalesce } from './coalesce.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import type { Peers } from './peers.ts';
 import { isOver, type Task, type TaskView } from './task.ts';
@@ -94,7 +95,7 @@ export async function attachInput(peers: Peers, task: Task, chunks: AsyncIterabl
   const { id, node, state } = task.view;
   if (state !== 'running') return;
   if (peers.streams.isSupportedBy(node.aid)) {
-    for await (const _closed of peers.streams.open(node.aid, 'tasks.input', { id }, { upload: chunks, signal }));
+    for await (const _closed of peers.streams.open(node.aid, 'tasks.input', { id }, { upload: coalesce(chunks), signal }));
     return;
   }
   let offset = 0;

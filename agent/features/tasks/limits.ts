@@ -22,6 +22,8 @@ export const TASK_LIMITS = {
   outputBytesMax: 8 * 1024 * 1024,
   /** A command with further output waits this long for a client to attach, and is then stopped. */
   attachMsMax: 5 * SECOND,
+  /** Input and output wait this long for more, so that they travel in full messages. */
+  coalesceMs: 20,
   /** Unread live output at which the command has to wait. */
   liveBufferBytes: 128 * 1024,
   /** A task that has run this long is recorded on disk, so that it is listed as interrupted after a power loss. */

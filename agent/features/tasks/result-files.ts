@@ -10,12 +10,14 @@ import { fileTrouble } from '#core/node/read-text-file.ts';
 import type { TaskOrder } from './task.ts';
 
 const HEADER_BYTES_MAX = 8_192;
+/** `head` writes 8 KiB at a time, and each write costs the agent a read. */
 const SEND_FILES = String.raw`marker=$1; paths=$2; shift 2; "$@"; code=$?
 printf '\377%s' "$marker"; set -f; IFS='
 '
 for path in $paths; do
   [ -e "./$path" ] || { echo "robonet: the command did not create $path" >&2; [ $code -ne 0 ] || code=1; continue; }
-  find -H "./$path" -type f -exec sh -ec 'for f; do s=$(stat -Lc %s "$f"); { printf "%s %s %s\0" $s $(stat -Lc %a "$f") "$f"; head -c $s; } < "$f"; done' sh {} + || exit 74
+  find -H "./$path" -type f -exec sh -ec 'send() { if [ $1 -gt 65536 ] && dd iflag=count_bytes count=0 2>/dev/null; then dd iflag=count_bytes bs=256k count=$1 2>/dev/null; else head -c $1; fi; }
+  for f; do s=$(stat -Lc %s "$f"); { printf "%s %s %s\0" $s $(stat -Lc %a "$f") "$f"; send $s; } < "$f"; done' sh {} + || exit 74
 done; printf '\0'; exit $code`;
 
 const markerOf = (id: string): string => createHash('sha256').update(`files ${id}`).digest('hex');
@@ -74,7 +76,9 @@ export class ResultFiles {
 
   /** Returns the part that is ordinary output. */
   push(data: Uint8Array): Uint8Array {
-    this.#pending = Buffer.concat([this.#pending, data]);
+    // Within a file nothing is held back, so its bytes need no copy.
+    this.#pending =
+      this.#pending.length === 0 && data.length <= this.#left ? Buffer.from(data.buffer, data.byteOffset, data.length) : Buffer.concat([this.#pending, data]);
     const output = this.#phase === 'output' ? this.#takeOutput() : Buffer.alloc(0);
     try {
       while (this.#phase === 'files' && this.#takeFile());

@@ -1,6 +1,6 @@
 /** Keeps task results for 24 hours of running time, one file each. Results are not synced: a power cut can lose one, but another node has a copy. */
 import { closeSync, openSync, readdirSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Loop } from '#agent/platform/health.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
@@ -96,6 +96,32 @@ export class ResultStore {
     return this.#opened;
   }
 
+  /** A task that is not yet on disk. */
+  inMemory(id: string): Task | undefined {
+    return this.#fresh.get(id);
+  }
+
+  /** Part of a result on disk. Several readers would otherwise load each other's whole results in turns. */
+  async read(id: string, offset: number, bytesMax: number): Promise<{ readonly task: TaskView; readonly output: Uint8Array } | undefined> {
+    const task = this.#kept.get(id);
+    if (task === undefined) return undefined;
+    const output = Buffer.alloc(Math.max(0, Math.min(bytesMax, task.outputBytes - offset)));
+    if (output.length === 0) return { task, output };
+    try {
+      const file = await open(this.#path(id));
+      try {
+        const start = (await file.stat()).size - task.outputBytes;
+        if (start !== lineBytes(task)) throw new Error('its size has changed');
+        return { task, output: output.subarray(0, (await file.read(output, 0, output.length, start + offset)).bytesRead) };
+      } finally {
+        await file.close();
+      }
+    } catch (error) {
+      this.#log('warning', `the result of task ${id} cannot be read: ${messageOf(error)}`);
+      return undefined;
+    }
+  }
+
   async #open(id: string): Promise<Task | undefined> {
     const view = this.#kept.get(id);
     if (view === undefined) return undefined;
@@ -135,9 +161,9 @@ export class ResultStore {
     if (this.#fresh.get(view.id) !== task) return; // it was restarted or forgotten meanwhile
     const path = this.#path(view.id);
     try {
-      const bytes = Buffer.concat([utf8(lineOf(view)), task.transcript.read(0, view.outputBytes)]);
-      if (bytes.length <= DIRECT_WRITE_BYTES_MAX) writeFileSync(`${path}.new`, bytes, { mode: 0o600 });
-      else await writeFile(`${path}.new`, bytes, { mode: 0o600 });
+      const parts = [utf8(lineOf(view)), task.transcript.read(0, view.outputBytes)];
+      if (view.outputBytes <= DIRECT_WRITE_BYTES_MAX) writeFileSync(`${path}.new`, Buffer.concat(parts), { mode: 0o600 });
+      else await writeFile(`${path}.new`, parts, { mode: 0o600 });
       renameSync(`${path}.new`, path);
       this.#kept.set(view.id, view);
       this.#fresh.delete(view.id);

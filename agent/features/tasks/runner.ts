@@ -6,6 +6,7 @@ import type { Launch } from '#agent/platform/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { coalesce } from './coalesce.ts';
 import { type SkillProvider, type StoreAttacher, usesStore } from './execution.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
@@ -153,7 +154,7 @@ export class Runner {
   liveOutput(id: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
     const running = this.#running.get(id);
     if (running === undefined) throw new Fault('RN-TASK-006', `task ${id} is not running on this node`);
-    return running.live.read(signal);
+    return coalesce(running.live.read(signal));
   }
 
   /** Kills the task and its children. Returns false if it does not run here. */

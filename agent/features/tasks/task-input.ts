@@ -78,7 +78,7 @@ export async function sendInput(
 /** Exactly the announced bytes of each file. If a file is gone or shorter, the input ends there and the command does not start. */
 async function* inputOf(files: readonly LocalFile[], rest: AsyncIterable<Uint8Array> | null): AsyncGenerator<Uint8Array> {
   for (const { path, bytes } of files.filter((file) => file.bytes > 0)) {
-    const source = createReadStream(path, { end: bytes - 1 });
+    const source = createReadStream(path, { end: bytes - 1, highWaterMark: LIMITS.pieceBytesLocal });
     try {
       yield* source;
     } catch (error) {

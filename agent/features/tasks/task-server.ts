@@ -12,6 +12,8 @@ import type { ResultStore } from './result-store.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type Cancelled, copyOf, isInterrupted, isOver, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
 
+const FOLLOW_BYTES = STREAM_LIMITS.chunkBytes;
+
 interface Parts {
   readonly peers: Peers;
   readonly runner: Runner;
@@ -64,8 +66,8 @@ export class TaskServer {
       },
       'task.read?': async ({ id, offset, bytesMax, waitMs }) => {
         await this.#starting.get(id)?.catch(notAnswered);
-        const task = await results.get(id);
-        if (task === undefined) return { task: null, output: new Uint8Array(0) };
+        const task = results.inMemory(id);
+        if (task === undefined) return (await results.read(id, offset, bytesMax)) ?? { task: null, output: new Uint8Array(0) };
         if (bytesMax > 0) await task.beyond(offset, waitMs);
         return { task: task.view, output: task.transcript.read(offset, bytesMax) };
       },
@@ -96,10 +98,12 @@ export class TaskServer {
   /** Yields on every change, and at least every `waitMsMax`, until the task is over and all stored output is sent. */
   async *follow(id: string, start: number, from: string): AsyncGenerator<ResponseOf<'task.read?'>> {
     for (let offset = start; ;) {
-      const update = await this.#handlers['task.read?']({ id, offset, bytesMax: STREAM_LIMITS.chunkBytes, waitMs: LIMITS.waitMsMax }, from);
+      const update = await this.#handlers['task.read?']({ id, offset, bytesMax: FOLLOW_BYTES, waitMs: LIMITS.waitMsMax }, from);
       offset += update.output.length;
       yield update;
       if (update.task === null || (isOver(update.task) && offset >= update.task.outputBytes)) return;
+      // Otherwise each small write of the command becomes a message.
+      if (update.output.length > 0) await this.#parts.results.inMemory(id)?.beyond(offset + FOLLOW_BYTES - 1, LIMITS.coalesceMs);
     }
   }
 

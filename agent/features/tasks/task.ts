@@ -165,16 +165,18 @@ export class Task {
     this.#atEnd();
   }
 
-  /** Resolves when there is output beyond `offset`, the task ends, or `waitMs` has passed. */
+  /** Resolves when there is output beyond `offset`, the task moves or ends, or `waitMs` has passed. */
   beyond(offset: number, waitMs: Millis): Promise<void> {
     if (this.isOver || this.transcript.length > offset || waitMs <= 0) return Promise.resolve();
     return new Promise((resolve) => {
-      const wake = (): void => {
+      const view = this.#view;
+      const end = (): void => {
         clearTimeout(timer);
         this.#waiting.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, waitMs);
+      const wake = (): void => (this.#view !== view || this.transcript.length > offset ? end() : undefined);
+      const timer = setTimeout(end, waitMs);
       this.#waiting.add(wake);
     });
   }

@@ -2,6 +2,7 @@
  * A command's output, with both streams in arrival order. It is append-only, so another node can copy it by reading from an offset. Each record is 1 byte for
  * the stream, a 4-byte big-endian length, and the data.
  */
+import { TASK_LIMITS } from './limits.ts';
 
 /** 1 is standard output, 2 standard error. */
 export type Stream = 1 | 2;
@@ -9,6 +10,9 @@ export type Stream = 1 | 2;
 /** The header of each record. */
 export const HEAD_BYTES = 5;
 const BYTES_FIRST = 1_024;
+/** A larger transcript gets its full size at once, which saves copying it. Pages that are not written take no memory. */
+const BYTES_DOUBLED_MAX = 512 * 1_024;
+const BYTES_FULL = TASK_LIMITS.outputBytesMax + HEAD_BYTES;
 
 /** The header and the data of one record. */
 export function recordOf(stream: Stream, data: Uint8Array): readonly Uint8Array[] {
@@ -36,7 +40,7 @@ export class Transcript {
   copy(bytes: Uint8Array): void {
     const length = this.#length + bytes.length;
     if (length > this.#bytes.length) {
-      const larger = Buffer.alloc(Math.max(length, this.#bytes.length * 2));
+      const larger = Buffer.alloc(Math.max(length, length > BYTES_DOUBLED_MAX ? BYTES_FULL : this.#bytes.length * 2));
       larger.set(this.#bytes.subarray(0, this.#length));
       this.#bytes = larger;
     }
