@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { checkTemplate, commandFor } from './arguments.ts';
+import { checkReplacements, checkTemplate, commandFor } from './arguments.ts';
 import { readLines } from './lines.ts';
 
 test('placeholders work as in GNU parallel', () => {
@@ -21,8 +21,15 @@ test('replacement strings give what the real GNU parallel gives', () => {
 });
 
 test('the other replacement strings of GNU parallel are refused', () => {
-  for (const word of ['{#}', 'out-{%}', '{1}', '{2/.}.png', '{= s/a/b/ =}']) expect(() => checkTemplate(['x', word]), word).toThrow('not supported');
-  for (const word of ['${1}', '[0-9]{3}', '{print $1}']) expect(() => checkTemplate(['x', word]), word).not.toThrow();
+  for (const word of ['{#}', 'out-{%}', '{1}', '{2/.}.png', '{= s/a/b/ =}', 'out/{1}_{2}.png', '--in={1}'])
+    expect(() => checkReplacements(['x', word]), word).toThrow('not supported');
+  expect(checkReplacements(['${1}', '${#}', '[0-9]{3}', '{print $1}', '{0}'])).toEqual([]);
+});
+
+test('braces of regular expressions and format strings are passed on, and workers take any', () => {
+  for (const word of ['a{3}', '^.{80}', '-{3}', 'print("{0} {1}".format(1, 2))'])
+    expect(checkReplacements([word]), word).toEqual([expect.stringContaining('passed on')]);
+  expect(() => checkTemplate(['x', '{1}', '{#}'])).not.toThrow();
 });
 
 test('any item arrives unchanged, as one argument', () => {

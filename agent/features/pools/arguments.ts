@@ -4,8 +4,9 @@ import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 
 const PLACEHOLDER = /\{(\.|\/|\/\/|\/\.)?\}/g;
-/** `${1}` belongs to a shell, and `[0-9]{3}` to a regular expression. */
-const UNSUPPORTED = /(?<!\$)(?:\{[#%]\}|\{-?\d*=.*=\}|(?<![\])]|\\\w|^\.|[^\w}]\.)\{-?\d+(?:\.|\/|\/\/|\/\.)?\})/;
+const FOREIGN = /(?<!\$)\{(?:[#%]|-?\d*=.*=|-?[1-9]\d*(?:\.|\/|\/\/|\/\.)?)\}/;
+/** Braces after a letter or a bracket are more likely a regular expression, and those among other punctuation a program's own format string. */
+const IN_PATH = /^(?:[\w./=-]*[\w-][/=_-]|\.*\/)?(?:\{[^{}]*\}[\w./-]*)+$/;
 const SHELL = /(?:^|\/)(?:sh|ash|bash|dash|ksh|zsh|fish)$/;
 
 const hasPlaceholder = (word: string): boolean => word.search(PLACEHOLDER) !== -1;
@@ -29,18 +30,21 @@ export function commandFor(template: readonly string[], item: string): readonly 
   return withPlaceholder(template).map((word) => expand(word, item));
 }
 
-/** Refuses what GNU parallel would replace and this does not. */
-export function checkReplacements(words: readonly string[]): void {
-  const [found] = words.flatMap((word) => UNSUPPORTED.exec(word) ?? []);
-  if (found !== undefined)
+/** For `map`. Refuses a word that can only be meant as a replacement string of GNU parallel that this lacks, and returns warnings for doubtful ones. */
+export function checkReplacements(words: readonly string[]): readonly string[] {
+  return words.flatMap((word) => {
+    const [found] = FOREIGN.exec(word) ?? [];
+    if (found === undefined) return [];
+    if (!IN_PATH.test(word) && /^\{-?\d+\}$/.test(found))
+      return /[\])]\{|\\\w\{/.test(word) ? [] : `${found} is passed on as it is; GNU parallel would replace it`;
     throw new Fault(errors['RN-POOL-002'], `the replacement string ${found} of GNU parallel is not supported`, {
-      next: 'Use {}, {.}, {/}, {//} or {/.}. In `map`, $ROBONET_JOB_ID is the number of the line. To pass the text itself, put it in a script and send that with --file.',
+      next: 'Use {}, {.}, {/}, {//} or {/.}; $ROBONET_JOB_ID is the number of the line. To pass the text itself, put it in a script and send that with --file.',
     });
+  });
 }
 
 /** Refuses a command that would run the item as a program or as shell text. */
 export function checkTemplate(template: readonly string[]): void {
-  checkReplacements(template);
   const command = withPlaceholder(template);
   const next = `Pass it as an argument: -- sh -c 'wc -l "$1" | sort' sh {}`;
   if (hasPlaceholder(command[0] ?? ''))

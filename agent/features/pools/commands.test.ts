@@ -72,10 +72,15 @@ test('map sends each file, returns the results of successes, and resumes', async
   };
   expect(await map()).toMatchObject({ code: 2, out: '1\n2\n', err: expect.stringContaining('gone.txt cannot be sent') });
   expect([readFileSync(join(folder, 'b.out'), 'utf8'), existsSync(join(folder, 'bad.out'))]).toEqual(['TWO', false]);
-  for (const item of items) writeFileSync(item, 'new');
+  for (const item of items.slice(1)) writeFileSync(item, 'new');
   rmSync(join(folder, 'b.out'));
   expect(await map()).toMatchObject({ code: 0, out: '1\n2\n3\n4\n' });
   expect(['a', 'b', 'bad'].map((name) => readFileSync(join(folder, `${name}.out`), 'utf8'))).toEqual(['ONE', 'NEW', 'NEW']);
+  writeFileSync(items[0], 'edited');
+  expect(await map()).toMatchObject({ code: 0, err: expect.stringContaining('3 of 4 items came from') });
+  expect(readFileSync(join(folder, 'a.out'), 'utf8')).toBe('EDITED');
+  items.push(join(folder, 'a.text'));
+  expect(await map()).toMatchObject({ code: 65, err: expect.stringContaining('would both return') });
 });
 
 test('deployed workers get approved secrets, which their results do not show', async () => {

@@ -11,6 +11,8 @@ import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { COORDINATOR, COORDINATOR_KEY } from './records.ts';
 
 export const RETRY_MS = 100;
+const CANDIDATES_MAX = 3;
+const WAKE_MS = 400;
 
 /** One node's period as coordinator. */
 interface Term {
@@ -68,8 +70,19 @@ export class CoordinatorLink {
         if (performance.now() > deadline)
           throw new Fault(errors['RN-POOL-003'], `no coordinator has answered for ${formatDuration(LIMITS.unavailableMsMax)}`, { cause: error });
       }
+      if (term === undefined) await this.#wakeCandidates();
       await sleep(RETRY_MS);
     }
+  }
+
+  /** A node that may not start work cannot be elected, and the others stand by only once pools have been used. Any call starts the feature there. */
+  async #wakeCandidates(): Promise<void> {
+    const { members, rpc, store } = this.#platform;
+    if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || members.self().access?.rights.work !== false) return;
+    const candidates = members.online().filter(({ access }) => access?.rights.work === true);
+    // They refuse until one is elected, and `retry` reports it if none is.
+    await Promise.allSettled(candidates.slice(0, CANDIDATES_MAX).map(({ aid }) => rpc.call(aid, 'pools.list', {})));
+    await sleep(WAKE_MS);
   }
 }
 

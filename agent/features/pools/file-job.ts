@@ -1,7 +1,7 @@
 /** One item of `map` with files: a task that gets the item's files, and whose results are saved here if it succeeds. */
 import { isUtf8 } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, posix } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -12,9 +12,9 @@ import { commandFor, expand } from './arguments.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 
-/** Moves each file to its path, and makes the folders of the results. */
+/** Moves each file to its path with its mode, and makes the folders of the results. */
 const ARRANGE = `while [ "$1" != -- ]; do
-  case $2 in */*) mkdir -p -- "\${2%/*}";; esac; [ -z "$1" ] || mv -- "$1" "$2"; shift 2
+  case $2 in */*) mkdir -p -- "\${2%/*}";; esac; [ -z "$1" ] || { chmod "$3" "$1"; mv -- "$1" "$2"; }; shift 3
 done; shift; exec "$@"`;
 
 export interface FileJob {
@@ -40,6 +40,16 @@ export function remoteCommand({ command, transfers, returns }: FileJob, item: st
   return commandFor(command, item).map((word, index) => (index > 0 && paths.has(word) ? remotePath(word) : (inside[index] ?? word)));
 }
 
+/** The size and modification time of each file that goes with an item. */
+export function stampOf({ transfers }: FileJob, item: string): string {
+  const stamp = (path: string): string => {
+    if (!existsSync(path)) return 'missing';
+    const { size, mtimeMs } = statSync(path);
+    return `${String(size)}@${String(Math.floor(mtimeMs))}`;
+  };
+  return transfers.map((template) => stamp(expand(template, item))).join(' ');
+}
+
 /** `crashed` if its node was lost. Throws a fault if it cannot start there. */
 export async function runFileJob(
   client: AgentClient,
@@ -57,7 +67,8 @@ export async function runFileJob(
     return { kind: 'failed', reason: (error as Error).message };
   }
   const files = [...job.files, ...sent];
-  const moves = [...sent.flatMap(({ name, path }) => [name, remotePath(path)]), ...targets.flatMap((path) => ['', remotePath(path)])];
+  const modeOf = (path: string): string => (((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o777) | 0o400).toString(8);
+  const moves = [...sent.flatMap(({ name, path }) => [name, remotePath(path), modeOf(path)]), ...targets.flatMap((path) => ['', remotePath(path), ''])];
   const outputs = targets.map(remotePath);
   const { task } = await client.call('run', {
     command: ['/bin/sh', '-ec', ARRANGE, 'sh', ...moves, '--', ...remoteCommand(job, item.input)],

@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import type { AgentClient } from '#agent/api/client.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Channel } from './channel.ts';
 import type { JobView } from './contract.ts';
@@ -29,6 +30,7 @@ export async function* mapFiles(
   body: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<readonly JobView[]> {
+  collectBuffersEarly();
   const results = new Channel<JobView>(() => 0);
   const events = new EventEmitter().setMaxListeners(0);
   const running = new Set<Promise<void>>();

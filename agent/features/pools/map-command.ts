@@ -1,5 +1,6 @@
 /** `robonet map`. */
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
@@ -12,7 +13,7 @@ import { checkReplacements, checkTemplate, commandFor, expand } from './argument
 import { CALL_MS_MAX, deploymentOf, inputLines, requirePipedInput } from './command-input.ts';
 import type { Deployment, JobView } from './contract.ts';
 import { errors } from './errors.ts';
-import { type FileJob, remoteCommand } from './file-job.ts';
+import { type FileJob, remoteCommand, stampOf } from './file-job.ts';
 import { mapFiles, type Slots } from './file-map.ts';
 import { countOf, exitCodeOf } from './job-text.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
@@ -25,6 +26,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const client = clientFor(invocation);
   const command = invocation.arguments;
+  output.note(...checkReplacements([...command, ...['transferfile', 'return', 'trc'].flatMap((option) => invocation.texts(option))]));
   checkTemplate(command);
   requirePipedInput('seq 10 | robonet map -- factor {}');
   const workers = await deploymentOf(invocation, command, invocation.number('jobs'));
@@ -33,10 +35,14 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   const fileWords = [...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]), ...(job?.returns ?? []).flatMap((file) => ['--return', file])];
   const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command]);
   const savedResult = (item: string): JobView | undefined =>
-    (job?.returns ?? []).every((file) => existsSync(expand(file, item))) ? resume?.take(item) : undefined;
+    (job?.returns ?? []).every((file) => existsSync(expand(file, item))) ? resume?.take(item, job && stampOf(job, item)) : undefined;
+  const claim = resultClaims(job?.returns ?? []);
   async function* items(): AsyncGenerator<readonly Item[]> {
     for await (const lines of inputLines(invocation.flag('null') ? '\0' : undefined))
-      yield lines.map(({ number, text }) => ({ id: String(number), input: text, result: savedResult(text) }));
+      yield lines.map(({ number, text }) => {
+        claim(text);
+        return { id: String(number), input: text, result: savedResult(text) };
+      });
   }
 
   if (invocation.flag('dryRun')) {
@@ -65,7 +71,11 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
           : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
       onResults: (done) =>
         resume?.append(
-          done.flatMap(({ input, result }) => (result?.state === 'succeeded' ? { input: input as string, output: result.output, worker: result.worker } : [])),
+          done.flatMap(({ input, result }) =>
+            result?.state === 'succeeded'
+              ? { input: input as string, output: result.output, worker: result.worker, files: job && stampOf(job, input as string) }
+              : [],
+          ),
         ),
     },
     context,
@@ -81,13 +91,29 @@ async function fileJobOf(invocation: Invocation, { command, env }: Deployment): 
   const transfers = [...invocation.texts('transferfile'), ...(both.length > 0 ? ['{}'] : [])];
   const returns = [...invocation.texts('return'), ...both];
   if (transfers.length + returns.length === 0) return undefined;
-  checkReplacements([...transfers, ...returns]);
   const fixed = returns.find((file) => expand(file, 'a/a.a') === expand(file, 'b/b.b'));
   if (fixed !== undefined)
     throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, { next: 'Name the result after its item, as in --return {.}.out.' });
   const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
   if (timeoutMs > TASK_LIMITS.timeoutMsMax) throw new Fault('RN-CLI-001', 'with files, --timeout is at most 24h');
   return { command, env, transfers, returns, timeoutMs, files: await filesAt(invocation.texts('file')) };
+}
+
+/** The returned function throws for an item whose result would replace another's. */
+function resultClaims(returns: readonly string[]): (item: string) => void {
+  const owners = new Map<string, string>();
+  return (item) => {
+    // Items may share a folder, such as {//}.
+    for (const path of returns.filter((file) => expand(file, 'a/a.a') !== expand(file, 'a/b.b')).map((file) => expand(file, item))) {
+      const other = owners.get(resolve(path)) ?? item;
+      if (other !== item)
+        throw new Fault(errors['RN-POOL-002'], `${quote(other)} and ${quote(item)} would both return ${quote(path)}`, {
+          effect: 'The second item and those after it were not run.',
+          next: 'Keep the whole name in the result, as in --return {}.png.',
+        });
+      owners.set(resolve(path), item);
+    }
+  };
 }
 
 async function slotsOf(client: AgentClient, workers: Deployment, signal: AbortSignal): Promise<readonly Slots[]> {

@@ -8,7 +8,7 @@ import { errors } from './errors.ts';
 import { jsonLines, parseJson } from './lines.ts';
 
 const header = z.object({ type: z.literal('robonet-map'), command: z.array(z.string()) });
-const finished = z.object({ input: z.string(), output: z.unknown(), worker: z.string().optional() });
+const finished = z.object({ input: z.string(), output: z.unknown(), worker: z.string().optional(), files: z.string().optional() });
 
 export class ResumeFile {
   readonly #path: string;
@@ -34,13 +34,13 @@ export class ResumeFile {
         },
       );
     // A line that a crash cut short is skipped, and its item runs again.
-    for (const { input, ...result } of lines.flatMap((line) => finished.safeParse(parseJson(line)).data ?? []))
-      this.#saved.set(input, [...(this.#saved.get(input) ?? []), { id: '', state: 'succeeded', ...result }]);
+    for (const { input, files = '', ...result } of lines.flatMap((line) => finished.safeParse(parseJson(line)).data ?? []))
+      this.#saved.set(`${files}\0${input}`, [...(this.#saved.get(`${files}\0${input}`) ?? []), { id: '', state: 'succeeded', ...result }]);
   }
 
-  /** An item that occurs twice needs two results. */
-  take(item: string): JobView | undefined {
-    return this.#saved.get(item)?.shift();
+  /** An item that occurs twice needs two results. `files` describes the files that go with it; a result for other files does not count. */
+  take(item: string, files = ''): JobView | undefined {
+    return this.#saved.get(`${files}\0${item}`)?.shift();
   }
 
   append(results: readonly z.infer<typeof finished>[]): void {
