@@ -9,7 +9,7 @@ import type { DrainAccount } from './drain-account.ts';
 import type { SkillProvider } from './execution.ts';
 import { TASK_LIMITS } from './limits.ts';
 import { MESSAGES } from './messages.ts';
-import { orderFields, privileges, skillGrant } from './order.ts';
+import { orderFields, type Privileges, privileges, skillGrant } from './order.ts';
 import type { PlacementView } from './placement.ts';
 import type { SiteOutcome, SiteRequest } from './site-command.ts';
 import type { Cancelled, TaskView } from './task.ts';
@@ -31,6 +31,8 @@ const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-
 export interface TasksInterface {
   /** Adds skills that are not commands from the configuration. The providing feature announces them. */
   provideSkills(provider: SkillProvider): void;
+  /** Allows one run that `from` submits. The caller has checked that the voters approved it. */
+  grantRun(run: Privileges & { readonly command: string; readonly digest: string }, from: string): Promise<void>;
   /** Runs a command for another mesh to completion. */
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
 }

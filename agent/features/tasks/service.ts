@@ -114,6 +114,7 @@ export function start(platform: Platform): Service<'tasks'> {
     wire: { ...drains.wire, ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)) },
     provides: {
       provideSkills: (provider) => void (providedSkills = provider),
+      grantRun: async (run, from) => void (await loadGrants()).grantRun(run, from),
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },
     metrics: () => [{ name: 'robonet_tasks_running', help: 'Tasks that run on this node.', type: 'gauge', value: opened?.runner.runningCount ?? 0 }],

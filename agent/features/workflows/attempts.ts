@@ -14,7 +14,7 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { callable, needsAdmin } from './methods.ts';
 import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';
-import { finishTask, startTask } from './run-task.ts';
+import { type ClaimGrant, finishTask, startTask } from './run-task.ts';
 import { outcomeOf } from './stored-values.ts';
 import { Wakeup } from './timers.ts';
 
@@ -40,10 +40,12 @@ export class Attempts {
   readonly #database: DatabaseSync;
   readonly #authorizations: Authorizations;
   readonly #repositories: readonly Repository[];
+  readonly #claimGrant: ClaimGrant;
   readonly #running = new Map<string, Running>();
   #started = 0;
 
-  constructor(platform: Platform, database: DatabaseSync, authorizations: Authorizations, repositories: readonly Repository[]) {
+  constructor(platform: Platform, database: DatabaseSync, authorizations: Authorizations, repositories: readonly Repository[], claimGrant: ClaimGrant) {
+    this.#claimGrant = claimGrant;
     this.#platform = platform;
     this.#database = database;
     this.#authorizations = authorizations;
@@ -103,7 +105,7 @@ export class Attempts {
     stop.throwIfAborted();
     if (kind === 'run' || kind === 'skill') {
       if (isGranted(request.activity) && !isAuthorized) return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
-      const { id, input } = await startTask(platform.as(principal), request, stop);
+      const { id, input } = await startTask(platform.as(principal), request, stop, this.#claimGrant);
       this.#setHandle(request, id);
       const outcome = await finishTask(platform.as(principal), id, request, stop);
       const problem = outcome.error === undefined ? null : await input;

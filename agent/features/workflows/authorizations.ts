@@ -129,7 +129,7 @@ export class Authorizations {
 }
 
 /** Only a value that the file takes from a step, an item or the trigger may differ from what this node renders itself. */
-function isAsWritten(written: Activity, actual: Activity, scope: Scope): boolean {
+export function isAsWritten(written: Activity, actual: Activity, scope: Scope): boolean {
   try {
     return hasSameKeys(written, actual, scope);
   } catch {
@@ -154,7 +154,8 @@ function hasClosedParts(written: unknown, actual: unknown, scope: Scope, renderT
   return Object.entries(written).every(([key, value]) => hasClosedParts(value, (actual as Scope)[key], scope, renderText));
 }
 
-function isOpen(value: unknown): boolean {
+/** Whether it takes a value from a step, an item or the trigger. */
+export function isOpen(value: unknown): boolean {
   if (typeof value === 'object' && value !== null) return Object.values(value).some(isOpen);
   if (typeof value !== 'string') return false;
   return splitTemplate(value).some((part, index) => index % 2 === 1 && referencesOf(part).some(([root]) => root !== 'inputs'));

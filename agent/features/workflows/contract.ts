@@ -65,7 +65,25 @@ const outcome = z.object({
   interrupted: z.literal(true).optional(),
 });
 const attemptReport = z.object({ handle: z.string().nullable(), outcome: outcome.nullable() });
+export const workflowGrant = z.object({
+  workflow: reference,
+  steps: z.string().describe('the steps and their privileges, for the approvers'),
+  isSaved: z.boolean().describe('until the saved workflow is replaced or removed; otherwise for one run'),
+  version: reference,
+  digest: z.string().length(64).describe('of the definition and its inputs'),
+  origins: z.array(z.string()).max(2).describe('the nodes that may start the steps'),
+});
+const grantRequest = z.object({ nodes: z.array(z.string()), input: workflowGrant });
+const grantClaim = z.object({
+  workflow: workflowSchema,
+  inputs,
+  request: attemptRequest,
+  files: z.array(z.object({ name: z.string(), bytes: z.int(), isExecutable: z.boolean() })),
+});
 
+export type WorkflowGrant = z.output<typeof workflowGrant>;
+export type GrantRequest = z.output<typeof grantRequest>;
+export type GrantClaim = z.output<typeof grantClaim>;
 export type StepView = z.output<typeof stepView>;
 export type RunView = z.output<typeof runView>;
 export type WorkflowView = z.output<typeof workflowView>;
@@ -83,7 +101,16 @@ const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a
 
 export const contract = {
   errors,
+  operations: {
+    'workflows.grant': { summary: "Let a workflow's steps run with their grants and secrets.", risk: 'policy', input: workflowGrant },
+  },
   rpc: {
+    'workflows.claim-grant': {
+      summary: 'A token for one task of a step, if the voters approved its workflow for this node; otherwise null.',
+      access: 'work',
+      input: grantClaim,
+      output: z.string().nullable(),
+    },
     'workflows.attempt': {
       summary: 'Start an attempt of a step unless it was started before, and wait a while for its outcome.',
       access: 'work',
@@ -116,6 +143,13 @@ export const contract = {
         inputs: inputs.unwrap().optional().describe('also check the steps that use these and the defaults'),
       }),
       output: z.array(problem),
+    },
+    'workflows.grant-request': {
+      summary: 'The input and nodes of the operation `workflows.grant` for a definition or a stored version; null if no step needs it.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ workflow: z.union([reference, workflowSchema]), inputs, isSaved: z.boolean() }),
+      output: grantRequest.nullable(),
     },
     'workflows.run': {
       summary: 'Start a run of a definition, or of the saved workflow with this name.',

@@ -14,7 +14,7 @@ import { graphOf, outputsUsedBy, type Vertex } from './graph.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { type Attempt, COMPENSATION, isFinished, itemKey, PENDING, type RunRecord, type StepRecord, type StoredValue } from './records.ts';
 import { renderActivity, type Rendered } from './render.ts';
-import { toList } from './values.ts';
+import { requireText, toList } from './values.ts';
 
 /** One attempt, as the host sees it. */
 export interface Work {
@@ -167,6 +167,8 @@ export class Executor {
     const { name } = vertex;
     const before = this.#execution.previous.get(name)?.batches?.done ?? [];
     let batches = this.#get(name).batches ?? { items: instances.length, failed: 0, firstError: null, done: [] };
+    // An earlier executor may have stopped before it had deleted the records of its last batch.
+    this.#forget(instances.slice(0, batches.done.length * LIMITS.itemsMax).filter(({ key }) => this.#records.get(key)?.state === 'succeeded'));
     for (let from = batches.done.length * LIMITS.itemsMax; from < instances.length; from += LIMITS.itemsMax) {
       await this.#update(name, { state: 'running', note: `${String(from)} of ${String(instances.length)} items done`, batches });
       const stored = before[batches.done.length];
@@ -181,17 +183,21 @@ export class Executor {
       const done = [...batches.done, await this.#host.store(await this.#resultsOf(items))];
       batches = { ...batches, failed: batches.failed + failed.length, firstError: batches.firstError ?? failed[0]?.note ?? null, done };
       await this.#update(name, { batches });
-      for (const { key } of batch.filter((one) => !kept.has(this.#get(one.key)))) {
-        this.#outputBytes -= sizeOf(this.#get(key).output);
-        this.#records.delete(key);
-        this.#host.forget(key);
-      }
+      this.#forget(batch.filter(({ key }) => !kept.has(this.#get(key))));
     }
     const { failed, items, firstError } = batches;
     return this.#finish(
       name,
       failed === 0 ? { state: 'succeeded', note: `${String(items)} items` } : { state: 'failed', note: errorText(failureNote(failed, items, firstError)) },
     );
+  }
+
+  #forget(items: readonly Instance[]): void {
+    for (const { key } of items) {
+      this.#outputBytes -= sizeOf(this.#get(key).output);
+      this.#records.delete(key);
+      this.#host.forget(key);
+    }
   }
 
   /** With the outputs, as far as they fit. */
@@ -258,6 +264,7 @@ export class Executor {
       renderDeep(step.for_each, this.#scope, (value) => value),
       this.#scope.rules ?? 1,
     );
+    requireText(items, this.#scope.rules ?? 1);
     return items.map((item, index) => ({ vertex, key: itemKey(name, index), scope: { ...this.#scope, item, index } }));
   }
 

@@ -7,12 +7,13 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { systemTimeZone } from '#core/node/time-zone.ts';
+import { systemTimeZone, zoneOffset } from '#core/node/time-zone.ts';
 import { checkInputs } from './check.ts';
-import type { RunView } from './contract.ts';
+import type { RunView, WorkflowView } from './contract.ts';
 import type { Workflow } from './definition.ts';
 import { errors } from './errors.ts';
 import { followRun, printRun } from './follow-run.ts';
+import { approveGrants } from './grant-command.ts';
 import { graphOf } from './graph.ts';
 import { zonedTime } from './schedule-command.ts';
 import { isTimed, nextTimes } from './timing.ts';
@@ -54,7 +55,10 @@ export async function runWorkflow(invocation: Invocation, context: VerbContext):
   const inputs = inputsOf(invocation);
   const isFile = /[./]/.test(given) || statSync(given, { throwIfNoEntry: false })?.isFile() === true;
   const workflow = isFile ? await load(given, client, context, inputs) : given;
-  const run = await client.call('workflows.run', { workflow, inputs, dryRun: invocation.flag('dryRun') }, { signal: context.signal });
+  const start = (dryRun: boolean): Promise<RunView> => client.call('workflows.run', { workflow, inputs, dryRun }, { signal: context.signal });
+  const definition = typeof workflow === 'string' ? (await start(true)).version : workflow;
+  await approveGrants(invocation, context, { workflow: definition, inputs, isSaved: false }, () => start(true));
+  const run = await start(invocation.flag('dryRun'));
   return started(run, `run ${run.workflow}`, client, invocation, context);
 }
 
@@ -63,6 +67,8 @@ export async function retryRun(invocation: Invocation, context: VerbContext): Pr
   const [path, from] = [invocation.text('file'), invocation.text('from')];
   const definition = path === undefined ? undefined : await load(path, client, context);
   const input = { run: invocation.argument(0) ?? '', from, definition, inputs: inputsOf(invocation), dryRun: invocation.flag('dryRun') };
+  const preview = await client.call('workflows.retry', { ...input, dryRun: true }, { signal: context.signal });
+  await approveGrants(invocation, context, { workflow: definition ?? preview.version, inputs: preview.inputs, isSaved: false });
   const run = await client.call('workflows.retry', input, { signal: context.signal });
   const what = `retry run ${run.retry?.of ?? ''}${from === undefined ? '' : ` from ${from}`} with version ${run.version}, reusing unchanged results`;
   return started(run, what, client, invocation, context);
@@ -72,7 +78,9 @@ export async function applyFile(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const dryRun = invocation.flag('dryRun');
   const definition = await load(invocation.argument(0) ?? '', client, context, {}, false);
-  const saved = await client.call('workflows.apply', { definition, dryRun }, { signal: context.signal });
+  const save = (isDry: boolean): Promise<WorkflowView> => client.call('workflows.apply', { definition, dryRun: isDry }, { signal: context.signal });
+  await approveGrants(invocation, context, { workflow: definition, isSaved: true }, () => save(true));
+  const saved = await save(dryRun);
   const next = saved.nextAt === null ? '' : `; next run ${zonedTime(saved.nextAt)}`;
   const when =
     saved.triggers.length === 0
@@ -111,8 +119,9 @@ async function started(run: RunView, what: string, client: AgentClient, invocati
 
 /** "Fri 2026-12-25 03:00 Europe/Berlin". */
 function timeIn(timeZone: string, at: number): string {
-  const date = new Date(at);
-  return `${date.toLocaleDateString('en', { timeZone, weekday: 'short' })} ${date.toLocaleString('sv', { timeZone }).slice(0, 16)} ${timeZone}`;
+  // The executable has no locale data but English.
+  const local = new Date(at + zoneOffset(timeZone, at));
+  return `${local.toUTCString().slice(0, 3)} ${local.toISOString().slice(0, 16).replace('T', ' ')} ${timeZone}`;
 }
 
 function inputsOf(invocation: Invocation): Record<string, string> {

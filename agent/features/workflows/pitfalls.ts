@@ -2,7 +2,7 @@
 import { messageOf } from '#core/node/command-line/report.ts';
 import { activitiesOf } from './check.ts';
 import type { WorkflowProblem } from './contract.ts';
-import { type Activity, listOf, type Workflow } from './definition.ts';
+import { type Activity, listOf, STREAMS, type Workflow } from './definition.ts';
 import { hasTemplate } from './expressions.ts';
 import { templatesOf } from './graph.ts';
 import { bindScript, ScriptError } from './shell-script.ts';
@@ -17,11 +17,12 @@ const COMMAND = String.raw`(?<=(?:^|[\n;&|({!]|\b(?:then|do|else|if|elif|while|u
 /** Debian's sh fails on these, or does something else and succeeds. */
 const BASH_ONLY = new RegExp(
   [
-    String.raw`${COMMAND}(?:\[\[(?=\s)|\(\((?=[^()]*\)\))|(?:source|declare|shopt|mapfile|readarray|let|pushd|function)(?= )|echo -n?e\b|\w+(?:\+=|=\())`,
+    String.raw`${COMMAND}(?:\[\[(?=\s)|\(\((?=[^()]*\)\))|(?:source|declare|shopt|mapfile|readarray|let|pushd|function)(?= )|echo -n?e\b|set (?:[-+]\w+ )*-\w*o pipefail|\w+(?:\+=|=\())`,
     String.raw`(?<=(?:\[|\btest) [^\n;&|\]]* )==(?= )`,
     String.raw`<<<|&>|[<>]\(|\$'|(?<!\$)\{\w+\.\.\w+\}|(?<!\$)\{[\w./-]*(?:,[\w./-]*)+\}|\$\{?(?:RANDOM|SECONDS|EUID|PIPESTATUS|BASH_\w+)\b|\$\{\w+[/^,[]`,
   ].join('|'),
 );
+const BASH = '#!/usr/bin/env bash';
 const PLAIN_KEYS = ['call', 'action', 'operation', 'query', 'except', 'without', 'any_of', 'grant', 'secrets'] as const;
 
 export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, undefined> {
@@ -32,10 +33,32 @@ export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, u
   for (const [name, step] of Object.entries(workflow.steps))
     for (const [path, text] of templatesOf(step)) {
       const [, typed] = /(?:(?<!\$)\{\{|\$\{(?!\{)|\$\(\()\s*((?:inputs|steps|trigger)\.[A-Za-z][\w.-]*)\s*[})]/.exec(text) ?? [];
-      if (typed !== undefined) yield { path: ['steps', name, ...path], text: `write \${{ ${typed} }} to use this value` };
+      // A script may write a template for another program.
+      const [root, member = ''] = typed?.split('.') ?? [];
+      const isKnown = root === 'trigger' || Object.hasOwn((root === 'inputs' ? workflow.inputs : workflow.steps) ?? {}, member);
+      if (typed !== undefined) yield { path: ['steps', name, ...path], text: `write \${{ ${typed} }} to use this value`, ...(!isKnown && { isWarning: true }) };
     }
   for (const [parent, activity] of activitiesOf(workflow))
     for (const pitfall of [...inActivity(activity, workflow), ...inScript(activity, workflow)]) yield { ...pitfall, path: [...parent, ...pitfall.path] };
+}
+
+/** Scripts with bash syntax get the first line that makes bash run them, as GitHub Actions does and as `sh` does on some systems. */
+export function chooseShells(workflow: Workflow): Workflow {
+  const withShell = <Script extends Activity>(activity: Script): Script => {
+    if (typeof activity.run !== 'string') return activity;
+    const { code, language } = bindScript(activity.run);
+    if (language !== 'sh' || !BASH_ONLY.test(code)) return activity;
+    const isNamed = /^\s*#!/.test(activity.run);
+    return { ...activity, run: isNamed ? activity.run.replace(/#!.*?\b(?:sh|d?ash)\b/, BASH) : `${BASH}\n${activity.run}` };
+  };
+  const steps = Object.entries(workflow.steps).map(([name, step]) => {
+    const { fallback, compensate } = step;
+    return [
+      name,
+      { ...withShell(step), ...(fallback && { fallback: withShell(fallback) }), ...(compensate && { compensate: withShell(compensate) }) },
+    ] as const;
+  });
+  return { ...workflow, steps: Object.fromEntries(steps) };
 }
 
 function* inActivity(activity: Activity, { steps }: Workflow): Generator<Pitfall, undefined, undefined> {
@@ -48,7 +71,7 @@ function* inActivity(activity: Activity, { steps }: Workflow): Generator<Pitfall
     yield { path: ['run'], text: 'the shell would run the value as code; write the script itself after `run:`', isWarning: true };
 }
 
-function* inScript({ run, env = {}, secrets = {} }: Activity, { inputs = {} }: Workflow): Generator<Pitfall, undefined, undefined> {
+function* inScript({ run, image, env = {}, secrets = {}, upload = {} }: Activity, { inputs = {} }: Workflow): Generator<Pitfall, undefined, undefined> {
   if (typeof run !== 'string') return;
   let bound;
   try {
@@ -59,12 +82,18 @@ function* inScript({ run, env = {}, secrets = {} }: Activity, { inputs = {} }: W
   const { code, language } = bound;
   const at = (index: number, text: string): Pitfall => ({ path: ['run'], text, line: code.slice(0, index).split('\n').length - 1 });
   const bashism = language === 'sh' ? BASH_ONLY.exec(code) : null;
-  if (bashism !== null) yield at(bashism.index, `${bashism[0]} needs bash, and sh runs this script; make #!/bin/bash its first line`);
+  // An image may have no bash.
+  if (bashism !== null && image !== undefined) yield at(bashism.index, `${bashism[0]} needs bash, and sh runs this script; make #!/bin/bash its first line`);
+  else if (bashism !== null)
+    yield { ...at(bashism.index, `${bashism[0]} needs bash, so bash runs this script; make #!/bin/bash its first line`), isWarning: true };
+  const pipe = STREAMS.upload in upload && !run.includes('pipefail') ? /(?<!\|)\|(?!\|)/.exec(code) : null;
+  if (pipe !== null) yield at(pipe.index, 'if the command before | fails, its incomplete output would be stored; start with #!/bin/bash and `set -o pipefail`');
+  const setsVariables = new RegExp(String.raw`${COMMAND}(?:\.|source|eval) `).test(code);
   for (const { 1: name = '', index } of code.matchAll(/\$\{?(\w+)\b(?!:?[-=+?])/g)) {
     if (Object.hasOwn({ ...env, ...secrets }, name) || new RegExp(String.raw`\b${name}=|\b(?:for|read|getopts)\b.* ${name}\b`).test(code)) continue;
     if (/^GITHUB_(OUTPUT|ENV)$/.test(name)) yield at(index, `there is no $${name}; print the value, and use it as \${{ steps.NAME.output }}`);
     else if (Object.hasOwn(inputs, name) && !/^(HOME|PATH|USER|LANG|PWD)$/.test(name))
-      yield at(index, `an input is not a variable; write \${{ inputs.${name} }}`);
+      yield { ...at(index, `an input is not a variable; write \${{ inputs.${name} }}`), ...(setsVariables && { isWarning: true }) };
   }
   const loop = /\bfor \w+ in \0\s*[;\n]/.exec(code);
   if (loop !== null) yield { ...at(loop.index, 'a value is one word, so this loop runs once; use `for_each`'), isWarning: true };

@@ -96,6 +96,8 @@ describe.each(['/bin/sh', '/bin/bash'])('values under %s', (shell) => {
     "printf %s '<@>'",
     'printf %s "`printf \'<%s>\' @`"',
     'v=`printf %s "<@>"`; printf %s "$v"',
+    'printf %s "`printf %s \\"<@>\\"`"',
+    'v=`w=\\`printf %s "<@>"\\`; printf %s "\\$w"`; printf %s "$v"',
     'printf %s "$(case x in x) printf \'<%s>\' @;; esac)"',
     'printf %s "${unset:-<@>}"',
     'printf "<%s>" ${unset:-@}',
@@ -126,6 +128,12 @@ describe.each(['/bin/sh', '/bin/bash'])('values under %s', (shell) => {
     expect(output('echo $(( (@ + 1) * 2 )) "$((@))" @', '08')).toBe('18 8 08\n');
     expect(() => output('echo $((@))', 'a[1]')).toThrow('whole number');
   });
+});
+
+it('refuses to pass on output that was not UTF-8', () => {
+  const item = Buffer.from([0x63, 0xe9]).toString();
+  expect(() => renderActivity({ run: 'cat', stdin: '${{ item }}' }, { item, rules: 2 })).toThrow('not UTF-8');
+  expect(renderActivity({ run: 'cat', stdin: '${{ item }}' }, { item }).stdin).toBe(item);
 });
 
 it('runs a script with the interpreter of its first line', () => {

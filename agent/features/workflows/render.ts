@@ -4,7 +4,7 @@ import { type Activity, hasSelection, isGranted, listOf } from './definition.ts'
 import { hasTemplate, render, renderDeep, type Scope } from './expressions.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { bindScript } from './shell-script.ts';
-import { toList, toText } from './values.ts';
+import { requireText, toList, toText } from './values.ts';
 
 /** `attachments` are files for its working directory, by name. */
 export type Rendered = Activity & { readonly attachments?: Readonly<Record<string, string>> | undefined };
@@ -21,6 +21,7 @@ export function renderActivity(written: Activity, scope: Scope): Rendered {
   for (const key of ['skill', 'pool', 'notify', 'approval'] as const) if (result[key] === '') throw new Error(`\`${key}\` is empty`);
   for (const key of ['env', 'download', 'upload'] as const)
     if (activity[key] !== undefined) result[key] = Object.fromEntries(Object.entries(activity[key]).map(([name, value]) => [name, text(value)]));
+  if (result.stdin !== activity.stdin) requireText(result.stdin, scope.rules ?? 1);
   if (activity.args !== undefined) result.args = activity.args.map(text);
   if (activity.with !== undefined) result.with = renderDeep(activity.with, scope);
   if (activity.needs !== undefined) result.needs = listOf(activity.needs).map(text).filter(Boolean);

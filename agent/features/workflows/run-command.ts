@@ -8,6 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { followRun, printRun } from './follow-run.ts';
+import { approveGrants } from './grant-command.ts';
 import { zonedTime } from './schedule-command.ts';
 
 const RUNS_SHOWN = 20;
@@ -106,6 +107,7 @@ export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation,
   const saved = await clientFor(invocation).call(`workflows.${how}`, { name: invocation.argument(0) ?? '', dryRun }, { signal: context.signal });
   const what = `${saved.name}, version ${saved.version}; its author is ${saved.author ?? ''}`;
   if (dryRun) return sayWould(context, `${how} ${what}`);
+  await approveGrants(invocation, context, { workflow: saved.version, isSaved: true });
   context.output.document('workflow', saved);
   context.output.line(`${how === 'adopt' ? 'adopted' : 'restored'} ${what}`);
   return undefined;

@@ -38,7 +38,7 @@ export async function requestApproval({ api, approvals, node }: Platform, { acti
 }
 
 /** Aborting `stop` cancels the request; a node whose turn has begun finishes it. */
-export async function followRequest({ node, api, signal }: Platform, { request, skipped }: Requested, stop: AbortSignal): Promise<Outcome> {
+export async function followRequest({ node, signal }: Platform, { request, skipped }: Requested, stop: AbortSignal): Promise<Outcome> {
   let isCancelled = false;
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     try {
@@ -49,7 +49,7 @@ export async function followRequest({ node, api, signal }: Platform, { request, 
         return { output: { nodes, skipped, summary: skipped.length === 0 ? done : `${done}; skipped: ${absentWords(skipped)}` } };
       }
       if (!isPending(view)) return { error: failureWords(view), output: { nodes, skipped } };
-      if (stop.aborted && !isCancelled) await api.call('approvals.cancel', { request });
+      if (stop.aborted && !isCancelled) await node.approvals.cancel(request);
       isCancelled = stop.aborted;
     } catch (error) {
       // After a restart, the request is unknown until the log has loaded.

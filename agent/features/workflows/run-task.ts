@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { identifyRun } from '#agent/features/tasks/grants.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { ResultFiles } from '#agent/features/tasks/result-files.ts';
-import type { TaskOrder, TaskView } from '#agent/features/tasks/task.ts';
+import type { GivenFile, TaskOrder, TaskView } from '#agent/features/tasks/task.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -19,18 +19,34 @@ const STDERR_BYTES = 300;
 /** The coordinator's timeout comes first; the task's own is for a node that is cut off. */
 const TIMEOUT_SLACK_MS = 1_000;
 
+/** Resolves with the token of a grant that `node` already holds for the step, or null. */
+export type ClaimGrant = (node: string, request: AttemptRequest, files: GivenFile[]) => Promise<string | null>;
+
+/** The part of a task that a grant covers, besides its files. */
+export function commandOf({ activity, run: id, key, number }: AttemptRequest): Pick<TaskOrder, 'command' | 'isSkill' | 'environment' | 'outputs'> {
+  const { run, skill, args = [], env = {}, upload = {} } = activity;
+  const outputs = Object.keys(upload).filter((file) => file !== STREAMS.upload);
+  return {
+    command: skill === undefined ? listOf(run) : [skill, ...args],
+    isSkill: skill !== undefined,
+    // A skill with a grant refuses all variables.
+    environment: skill === undefined ? { ROBONET_RUN: id, ROBONET_STEP: key, ROBONET_ATTEMPT: String(number), ...env } : env,
+    ...(outputs.length > 0 && { outputs }),
+  };
+}
+
 /** `input` resolves with the reason why the task did not get all of its input, or null. */
 export async function startTask(
   platform: Platform,
   request: AttemptRequest,
   stop: AbortSignal,
+  claimGrant: ClaimGrant,
 ): Promise<{ readonly id: string; readonly input: Promise<string | null> }> {
   const { api, members, clock } = platform;
-  const { run, skill, image, args = [], env = {}, stdin, memory, download = {}, upload = {}, on } = request.activity;
+  const { image, env = {}, stdin, memory, download = {}, on } = request.activity;
   const versions = new Map(Object.entries(request.versions ?? {}));
   const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findObject(api, name, versions.get(name)) })));
   const files = stored.filter(({ file }) => file !== STREAMS.download);
-  const outputs = Object.keys(upload).filter((file) => file !== STREAMS.upload);
   const large = files.find(({ object }) => object.size > TASK_LIMITS.filesBytesMax);
   if (large !== undefined)
     throw new Error(
@@ -40,22 +56,20 @@ export async function startTask(
     throw new Error(`a value in a script or in \`env\` has at most ${String(TASK_LIMITS.variableCharactersMax)} characters; pass it in \`stdin\``);
   const memoryBytes = parseBytes(memory ?? '');
   const order = {
-    command: skill === undefined ? listOf(run) : [skill, ...args],
-    isSkill: skill !== undefined,
+    ...commandOf(request),
     ...(image !== undefined && { image }),
-    // A skill with a grant refuses all variables.
-    environment: skill === undefined ? { ROBONET_RUN: request.run, ROBONET_STEP: request.key, ROBONET_ATTEMPT: String(request.number), ...env } : env,
     timeoutMs: Math.min(Math.ceil(clock.realDelay(request.timeoutMs)) + TIMEOUT_SLACK_MS, TASK_LIMITS.timeoutMsMax),
     memoryBytes: memoryBytes.kind === 'value' ? memoryBytes.value : null,
     input: stdin !== undefined || stored.length > 0,
     ...(files.length > 0 && { files: files.map(({ file, object }) => ({ name: file, bytes: object.size, isExecutable: false })) }),
-    ...(outputs.length > 0 && { outputs }),
   };
   if (isGranted(request.activity) && listOf(on).length !== 1) throw new Error('a step with a grant or secrets needs one node in `on`');
   const node = isGranted(request.activity) ? members.find(listOf(on).join()).aid : members.self().aid;
   const { task } = await api.call('run', {
     ...order,
-    ...(isGranted(request.activity) && { grantToken: await obtainGrant(platform, request, order, node, stop) }),
+    ...(isGranted(request.activity) && {
+      grantToken: (await claimGrant(node, request, order.files ?? [])) ?? (await obtainGrant(platform, request, order, node, stop)),
+    }),
     needs: '',
     prefers: '',
     on: node,
@@ -83,7 +97,7 @@ export async function startTask(
   return { id, input: sent.then(() => problem) };
 }
 
-/** Asks the voters for one run of this command, as `robonet run` does. Returns the token that goes with it. */
+/** For a workflow that they have not approved, asks the voters for one run of this command. Returns the token that goes with it. */
 async function obtainGrant(
   platform: Platform,
   { activity: { grant = {}, secrets = {} }, reason }: AttemptRequest,

@@ -6,6 +6,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Attempts } from './attempts.ts';
 import { Authorizations } from './authorizations.ts';
+import type { GrantClaim } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
 import type { Workflow } from './definition.ts';
 import { History } from './history.ts';
@@ -19,6 +20,7 @@ import { Repository } from './repository.ts';
 import { ELECTION, Runs } from './runs.ts';
 import type { Answers } from './schedule.ts';
 import { type Located, Schedules } from './schedules.ts';
+import { StepGrants } from './step-grants.ts';
 
 const MIGRATIONS = [
   `CREATE TABLE attempts (id TEXT PRIMARY KEY, run TEXT NOT NULL, handle TEXT, outcome TEXT NOT NULL);
@@ -39,7 +41,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const repositories = [local, replicated];
   const authorizations = new Authorizations(platform, database, repositories);
   const history = new History(platform, replicated, authorizations);
-  const attempts = new Attempts(platform, database, authorizations, repositories);
+  const grants = new StepGrants(platform, replicated);
+  const attempts = new Attempts(platform, database, authorizations, repositories, (...claim) => grants.claimAt(...claim));
   const registry = new Registry(platform, replicated, authorizations, history);
   const runs = new Runs(platform, replicated, registry);
   const localSchedules = new LocalSchedules(platform, local, replicated, authorizations);
@@ -51,7 +54,10 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
 
   await localSchedules.restore();
   const noting = platform.health.loop('authorizing triggered workflow runs');
+  const ending = platform.health.loop('ending the grants of workflows');
+  const endGrants = (): void => void ending.run(() => grants.reconcile());
   const cleanUps = [
+    ...[replicated.saved, replicated.active].map((records) => records.onChange('', endGrants)),
     history.close,
     replicated.saved.onChange('', () => void registry.privilegedVersions().then((versions) => (privileged = versions))),
     ...repositories.map(({ active }) => active.onChange('', () => void noting.run(() => authorizations.noteTriggeredRuns()))),
@@ -85,6 +91,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   return {
     api: {
       'workflows.check': ({ definition, inputs }) => registry.check(definition as Workflow, inputs),
+      'workflows.grant-request': ({ workflow, inputs, isSaved }) =>
+        grants.requestFor(typeof workflow === 'string' ? replicated.definition(workflow) : (workflow as Workflow), inputs, isSaved),
       'workflows.apply': ({ definition, dryRun }, { principal }) => registry.apply(definition as Workflow, principal, dryRun),
       'workflows.remove': ({ name, dryRun }, { principal }) => registry.remove(name, principal, dryRun),
       'workflows.restore': ({ name, dryRun }, { principal }) => registry.restore(name, principal, dryRun),
@@ -117,7 +125,9 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'schedule-dismiss': ({ schedule }) => schedules.dismiss(schedule),
       'schedule-remove': ({ schedule }, { principal }) => schedules.remove(schedule, principal),
     },
+    operations: { 'workflows.grant': (grant) => grants.offer({ ...grant, origins: [...grant.origins] }) },
     rpc: {
+      'workflows.claim-grant': (claim, { from }) => grants.claim(claim as GrantClaim, from),
       'workflows.attempt': ({ waitMs, ...request }, { from }) => attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
       'workflows.permit': ({ run, workflow, inputs, approved }, { principal }) => {
         registry.permit(run, workflow as Workflow, inputs, approved, principal);

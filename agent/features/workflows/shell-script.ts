@@ -66,6 +66,8 @@ function variableName(index: number): string {
   return `ROBONET_VALUE_${String(index + 1)}`;
 }
 
+type Use = 'text' | 'integer' | 'comment';
+
 interface HereDocument {
   /** Where its delimiter is written. */
   readonly from: number;
@@ -77,7 +79,7 @@ class Scanner {
   /** What each character becomes. */
   readonly output: string[];
   readonly code: string[];
-  readonly uses: ('text' | 'integer' | 'comment')[] = [];
+  readonly uses: Use[];
   readonly #script: string;
   readonly #isBash: boolean;
   readonly #documents: HereDocument[] = [];
@@ -85,7 +87,8 @@ class Scanner {
   #end: number;
   #arithmeticDepth = 0;
 
-  constructor(script: string, isBash: boolean) {
+  constructor(script: string, isBash: boolean, uses: Use[] = []) {
+    this.uses = uses;
     this.#script = script;
     this.#isBash = isBash;
     this.#end = script.length;
@@ -177,21 +180,23 @@ class Scanner {
       this.#keep(2);
       this.#nested(() => this.commands(')'));
     } else if (ahead.startsWith('${')) this.#parameter(isQuoted);
-    else if (ahead.startsWith('`')) this.#backquoted();
+    else if (ahead.startsWith('`')) this.#backquoted(isQuoted);
     else if (ahead.startsWith('$')) this.#keep(/^\$\w*/.exec(this.#script.slice(this.#at, this.#at + 80))?.[0].length ?? 1);
     else this.#at += 1;
   }
 
-  #backquoted(): void {
+  /** With a value inside, it becomes the `$(…)` that means the same, because backslashes would change the quoting around the value. */
+  #backquoted(isQuoted: boolean): void {
     const [, body = ''] = /^`((?:\\[^]|[^`\\])*)/.exec(this.#script.slice(this.#at, this.#end)) ?? [];
-    const [outer, end] = [this.#end, this.#at + 1 + body.length];
+    const [start, end] = [this.#at, this.#at + 1 + body.length];
     if (body.includes(VALUE)) {
-      if (/\\[\\`$"]/.test(body)) this.#refuse('shells differ on backslashes in `…`; write $(…) instead');
-      this.#keep(1);
-      this.#end = end;
-      this.#nested(() => this.commands(''));
+      if (end >= this.#end) this.#refuse('this ` is not closed');
+      const inner = new Scanner(body.replaceAll(isQuoted ? /\\([\\`$"])/g : /\\([\\`$])/g, '$1'), this.#isBash, this.uses);
+      inner.commands('');
+      this.output.fill('', start, end + 1).fill(`$( ${inner.output.join('')}\n)`, start, start + 1);
+      this.code.splice(start, inner.code.length + 1, '`', ...inner.code);
     }
-    [this.#at, this.#end] = [end + 1, outer];
+    this.#at = end + 1;
   }
 
   #parameter(isQuoted: boolean): void {
@@ -272,7 +277,7 @@ class Scanner {
     }
   }
 
-  #value(before: string, after: string, use: 'text' | 'integer' | 'comment' = this.#arithmeticDepth > 0 ? 'integer' : 'text'): void {
+  #value(before: string, after: string, use: Use = this.#arithmeticDepth > 0 ? 'integer' : 'text'): void {
     this.output[this.#at] = `${before}\${${variableName(this.uses.length)}}${after}`;
     this.uses.push(use);
     this.#at += 1;

@@ -23,6 +23,12 @@ export function toText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
+/** Output is decoded as UTF-8, so other bytes would reach the next step changed. */
+export function requireText(value: unknown, rules: Rules): void {
+  if (rules === 2 && toText(value).includes('\ufffd'))
+    throw new Error('the value has bytes that are not UTF-8; convert it with iconv or base64, or pass it with `upload` and `download`');
+}
+
 /** Commands print text, so words such as `false` and `0` are false too. */
 export function isTrue(value: unknown, rules: Rules): boolean {
   if (rules === 1) return !['', 'false', '0', '[]'].includes(toText(value));

@@ -31,8 +31,8 @@ describe('a workflow file', () => {
     ['steps:\n  a: { action: reboot, on: pi, all: true }', /:3:.*selects every node/],
     ['steps:\n  a: { run: x, all: true }', /:3:.*does not apply/],
     ['steps:\n  a: { query: { ask: [disk], rank: { question: disk, column: x, order: top, count: 1 } } }', /:3:.*no such column/],
-    ['steps:\n  a:\n    run: |\n      date\n      if [[ -e x ]]; then :; fi', /:6:1: .*\[\[ needs bash/],
-    ['steps:\n  a:\n    run: test "$1" == x', /:4:.*== needs bash/],
+    ['steps:\n  a:\n    run: |\n      date\n      if [[ -e x ]]; then :; fi\n    image: localhost/a:1', /:6:1: .*\[\[ needs bash/],
+    ['steps:\n  a:\n    run: pg_dump | gzip\n    upload: { /dev/stdout: db.gz }', /:4:.*pipefail/],
     ['inputs: { who: x }\nsteps:\n  a:\n    run: echo "$who"', /:5:.*write \$\{\{ inputs.who \}\}/],
     ['inputs: { who: x }\nsteps:\n  a:\n    run: echo {{ inputs.who }}', /:5:.*write \$\{\{ inputs.who \}\}/],
     ['steps:\n  a:\n    run: echo a=1 >> $GITHUB_OUTPUT', /:4:.*print the value/],
@@ -47,6 +47,16 @@ describe('a workflow file', () => {
     ['triggers: [{ cron: 0 3 * * *, timezone: Europe/Berlni }]\nsteps: { a: { run: x } }', /:2:.*did you mean Europe\/Berlin/],
     ['triggers: [{ file_stored: in/ }]\nsteps: { a: { run: x, upload: { f: in/f } } }', /:3:.*without end/],
   ])('reports the line of %j', (body, expected) => expect(() => read(body)).toThrow(expected));
+
+  it.each([
+    ['test "$1" == x', '#!/usr/bin/env bash\ntest "$1" == x'],
+    ['set -euo pipefail', '#!/usr/bin/env bash\nset -euo pipefail'],
+    ['#!/bin/sh -u\nsource x', '#!/usr/bin/env bash -u\nsource x'],
+  ])('has bash run %j, and says so', (script, run) => {
+    const { workflow, warnings } = parseWorkflow('w.yaml', `name: w\nsteps:\n  a: { run: date, fallback: { run: ${JSON.stringify(script)} } }\n`);
+    expect(workflow.steps).toEqual({ a: { run: 'date', fallback: { run } } });
+    expect(warnings).toEqual([expect.stringMatching(/:3:.*so bash runs this script/)]);
+  });
 
   it('is read as people type it', () => {
     expect(read('Steps:\n  a: { command: true, env: { N: 007 } }\n  b:\n    run: [sleep, 1]\n    depends-on: a\n    retries: "2"').steps).toEqual({

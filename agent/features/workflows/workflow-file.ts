@@ -10,7 +10,7 @@ import type { WorkflowProblem } from './contract.ts';
 import { KINDS, type Workflow, workflowSchema } from './definition.ts';
 import { errors } from './errors.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
-import { type Pitfall, pitfallsOf } from './pitfalls.ts';
+import { chooseShells, type Pitfall, pitfallsOf } from './pitfalls.ts';
 import { cronWarnings } from './timing.ts';
 
 export interface WorkflowFile {
@@ -51,7 +51,7 @@ export function parseWorkflow(path: string, text: string): WorkflowFile {
     cronWarnings(cron).map((warning) => ({ path: ['triggers', index, 'cron'], text: warning })),
   );
   const warnings = [...reading.warnings, ...[...pitfalls, ...dialects].map(locate)];
-  return { workflow, warnings: warnings.map((warning) => formatProblems(path, [warning])), refuse };
+  return { workflow: chooseShells(workflow), warnings: warnings.map((warning) => formatProblems(path, [warning])), refuse };
 }
 
 /** To YAML, a leading * is an alias, @ is reserved, and a comma within braces ends the value. */

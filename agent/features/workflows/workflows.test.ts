@@ -1,10 +1,12 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
+import { activityOf } from './definition.ts';
 import { panels } from './panels.ts';
+import { renderActivity } from './render.ts';
 import { readWorkflowFile } from './workflow-file.ts';
 
 let mesh: TestAgents;
@@ -232,8 +234,27 @@ steps:
     writeFileSync(join(mesh.folder, 'token'), 'hunter2-long');
     await mesh.agents[0].robonet(['secret', 'set', 'token', '--on', 'shed', '--file', join(mesh.folder, 'token')]);
     const step = '{ run: "echo ${#T} $T ${{ item }} ${{ inputs.n }}", for_each: [x], on: shed, secrets: { T: token } }';
-    const run = await json('run', file('granted', `inputs: { n: 1 }\nsteps:\n  a: ${step}\n`));
+    const path = file('granted', `inputs: { n: 1 }\nsteps:\n  a: ${step}\n`);
+    const run = await json('run', path, '--yes');
     expect(byName(run)['a[0]'], JSON.stringify(run)).toMatchObject({ output: '12 ************ x 1', attempts: [{ node: 'shed' }] });
+
+    const { workflow: definition } = readWorkflowFile(path);
+    const activity = renderActivity(activityOf(definition.steps['a'], 'main'), { item: 'y', inputs: { n: '1' }, rules: 2 });
+    const request = { run: 'later', key: 'a[0]', number: 1, version: run.version, step: 'a', role: 'main', activity, reason: '', timeoutMs: 1 };
+    const claim = (change = {}, from = 0) =>
+      mesh.agents[from].platform('workflows').rpc.call('shed', 'workflows.claim-grant', { workflow: definition, inputs: {}, request, files: [], ...change });
+    expect(await claim(), 'the approval of one run is used up').toBeNull();
+    expect((await workflow('apply', path, '--yes')).code).toBe(0);
+    await eventually(() =>
+      expect(readFileSync(join(mesh.agents[1].platform('workflows').directory, 'step-grants.json'), 'utf8')).toMatch(/"usedBy": ?"granted"/),
+    );
+    expect(await claim()).toEqual(expect.any(String));
+    expect(await claim({ request: { ...request, activity: { ...activity, run: ['id'] } } })).toBeNull();
+    expect(await claim({ inputs: { n: '2' } })).toBeNull();
+    expect(await claim({ files: [{ name: '.profile', bytes: 1, isExecutable: false }] })).toBeNull();
+    expect(await claim({}, 1), 'another origin').toBeNull();
+    await workflow('remove', 'granted');
+    await eventually(async () => expect(await claim()).toBeNull());
   });
 
   it('previews the times of a trigger', async () => {
