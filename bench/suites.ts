@@ -37,6 +37,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   sentences: async (options) => (await import('./sentences/run.ts')).run(options),
   ui: async (options) => (await import('./ui/run.ts')).run(options),
   voice: async (options) => (await import('./voice/run.ts')).runAccuracy(options),
+  'voice-sentences': async (options) => (await import('./voice/sentences.ts')).run(options),
   'voice-latency': async (options) => (await import('./voice/run.ts')).runLatency(options),
   plugins: async (options) => (await import('./plugins/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),

@@ -211,4 +211,6 @@ export interface Platform extends AgentEnvironment {
   problems(): readonly Problem[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
+  /** Those that have started on this node, or have keys in the replicated store. */
+  featuresInUse(): readonly string[];
 }

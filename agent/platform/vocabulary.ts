@@ -54,7 +54,7 @@ export function intent<Method extends UnaryMethod, const Slots extends Readonly<
 export interface NameType {
   /** May stand beside a name. The first is used in questions: "which service?" */
   readonly nouns: string;
-  /** Runs only if a sentence may contain such a name. */
+  /** Runs only if a sentence may contain such a name. If it calls a feature that the mesh does not use, the list is empty and the feature stays unloaded. */
   list(api: ApiCaller): Promise<readonly string[]>;
   aliases?(name: string): readonly string[];
   /** A word of this form is a name even if it is not listed. */
@@ -73,16 +73,24 @@ export interface TimeRange {
 }
 
 export interface FrameSlot {
-  /** `word` is one word or a quotation, and `text` the rest of the sentence. `choices` maps values to their words, and gives all that were said. */
-  readonly type: 'node' | 'nodes' | 'number' | 'duration' | 'range' | 'word' | 'text' | NameType | { readonly choices: Readonly<Record<string, string>> };
+  /**
+   * `word` is one word or a quotation, `text` the rest of the sentence, and `moment` a past time ("two hours ago").
+   * `choices` maps values to their words, and gives all that were said.
+   */
+  readonly type:
+    'node' | 'nodes' | 'number' | 'duration' | 'moment' | 'range' | 'word' | 'text' | NameType | { readonly choices: Readonly<Record<string, string>> };
   readonly isRequired?: true;
+  /** How a `text` must begin. */
+  readonly startsWith?: RegExp;
+  /** Only one of its `choices` may be said. */
+  readonly isSingle?: true;
   /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
   /** What a sentence without this duration or range is taken to say. */
   readonly fallback?: string;
 }
 
-type ValueOf<Type> = Type extends 'number' | 'duration'
+type ValueOf<Type> = Type extends 'number' | 'duration' | 'moment'
   ? number
   : Type extends 'range'
     ? TimeRange
@@ -114,7 +122,7 @@ interface FrameWords {
   readonly precedes?: true | NameType;
 }
 
-/** The words for one use of an API method. A method that is not read-only has `verbs`, one of which must begin the sentence; it is confirmed. */
+/** The words for one use of an API method. A method that is not read-only has `verbs`, one of which must begin the sentence ("roll web back" has the verb "roll back"); it is confirmed. */
 type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, FrameSlot>>> = FrameWords & {
   readonly method: Method;
   readonly slots?: Slots;
@@ -135,6 +143,7 @@ export interface AnyFrame extends FrameWords {
   readonly verbs?: string;
   readonly isStream?: true;
   readonly slots?: Readonly<Record<string, FrameSlot>>;
+  command?(slots: Readonly<Record<string, unknown>>): readonly string[];
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer>;
 }
@@ -146,12 +155,47 @@ export function frame<Method extends ApiMethod, const Slots extends Readonly<Rec
   return declaration as unknown as AnyFrame;
 }
 
+/** The words for a command that needs a terminal or local files, or that makes several calls. `method` is its main method or operation. */
+interface CommandFrame<Slots extends Readonly<Record<string, FrameSlot>>> extends FrameWords {
+  readonly method: string;
+  readonly verbs: string;
+  readonly slots?: Slots;
+  /** The command line, without `robonet`. */
+  command(slots: FrameValues<Slots>): readonly string[];
+}
+
+/** `robonet do` shows the command line, asks for confirmation and runs it. Other clients are told to use a terminal. */
+export function commandFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(declaration: CommandFrame<Slots>): AnyFrame {
+  const input = (slots: FrameValues<Slots>): unknown => ({ command: ['robonet', ...declaration.command(slots)].join(' ') });
+  return { ...declaration, input, answer: () => ({ text: '' }) } as unknown as AnyFrame;
+}
+
+/** The option with its value, or nothing. */
+export function optionWords(flag: string, value: string | undefined): readonly string[] {
+  return value === undefined ? [] : [flag, value];
+}
+
 /** Ways to ask how something is doing. */
 export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, alive, dead, running, working, broken, wrong, problem,
-  issue, trouble, fail, failure, crash, stuck, happy, online, offline, active, going, doing, check, overview, summary, info, information, detail, describe, progress, news`;
+  issue, trouble, fail, failure, crash, stuck, happy, online, offline, active, inactive, going, doing, check, overview, summary, info, information, detail, describe, progress, news,
+  responding, responsive, unresponsive, reachable, unreachable, available, operational, functioning, functional, normal, stable, unstable, degraded, ready, hung, hanging, frozen, died,
+  broke, shape, condition, situation, rundown, matter, holding up, acting up, playing up, in order, bad, green, inspect, attention, worry, coping, faring`;
+
+/** Further words of such a question. */
+export const ABOUT_STATE = `${STATE_WORDS}, not, no, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on`;
+
+/** Ways to ask for the latest of something, and for its time. */
+export const LATEST_WORDS = 'last, latest, recent, most recent, most recently, newest, when, how long ago, how long since, how old, time, date, ever';
+
+/** Ways to name the version before the present one. */
+export const EARLIER_WORDS = `previous, last, latest update, latest change, latest deploy, most recent update, most recent change, old, older, earlier, prior, former, good, known good, working, healthy, stable, version, revision, release, one, its,
+  update, upgrade, change, deploy, deployment, rollout, before, it was, how, what`;
 
 /** Ways to ask for what a program printed. */
-export const LOG_WORDS = 'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging';
+export const LOG_WORDS = 'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging, console, journal, spit out';
+
+/** Further words of such a question. */
+export const ABOUT_LOGS = 'last, latest, recent, most recent, few, newest, out, written, wrote, write, line, entry, error, warning, file, new, end';
 
 /**
  * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:

@@ -125,6 +125,10 @@ export class FeatureHost {
       use: (name) => this.#use(name),
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: () => this.#problems(),
+      featuresInUse: () =>
+        this.#environment.features
+          .filter((each) => this.#starting.has(each) || node.store.local.list(`${each.name}/`, { limit: 1 }).entries.length > 0)
+          .map(({ name }) => name),
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
       overview: async () => (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };

@@ -1,50 +1,75 @@
-/** Accuracy and speed of the sentence parser on the model-labelled sets in test/vectors/sentences. */
-import { readSentence } from '#agent/features/language/read-sentence.ts';
-import { homeLexicon, isInScope, judge, labelledSentences, type Verdict } from '#test/kit/labelled-sentences.ts';
+/** Accuracy of the sentence parser on the model-labelled sets in test/vectors/sentences, and its speed on a mesh of in-process agents. */
+import { startAgents } from '#test/kit/agents.ts';
+import { blindSentences, type Verdict, verdictOf } from '#test/kit/blind-sentences.ts';
+import { isInScope, judge, labelledSentences } from '#test/kit/labelled-sentences.ts';
+import { namedLexicon, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { median } from '../statistics.ts';
 import type { SuiteOptions, SuiteResult } from '../suite.ts';
 
-const SETS = ['held-out.txt'];
-const TIMINGS = 20;
+const SETS = ['typed-1', 'typed-2', 'typed-3', 'typed-4'];
 
-export function run({ say }: SuiteOptions): SuiteResult {
-  const figures = SETS.map((set) => {
-    const results = labelledSentences(set).map((one) => ({ ...one, ...judge(one), isInScope: isInScope(one) }));
-    for (const { verdict, sentence, got } of results) if (verdict !== 'right') say(`${verdict}: ${sentence} => ${got}`);
-    const count = (verdict: Verdict, inScope?: boolean): number =>
-      results.filter((one) => one.verdict === verdict && one.isInScope === (inScope ?? one.isInScope)).length;
-    const times = results.map(({ sentence }) => timeOf(sentence)).sort((a, b) => a - b);
-    const inScope = results.filter((one) => one.isInScope).length;
-    return {
-      set,
-      inScope,
-      right: count('right', true),
-      toDecline: results.length - inScope,
-      declined: count('right', false),
-      silentlyWrong: count('silently wrong'),
-      wrongActions: count('wrong action'),
-      medianMs: median(times),
-      slowestMs: times.at(-1) ?? 0,
-    };
-  });
-  const share = (part: number, whole: number): string => `${String(part)} of ${String(whole)} (${((100 * part) / whole).toFixed(1)} %)`;
-  const rows = figures.map((one) => [
-    one.set,
-    share(one.right, one.inScope),
-    share(one.declined, one.toDecline),
-    one.silentlyWrong,
-    one.wrongActions,
-    `${one.medianMs.toFixed(2)} ms`,
-    `${one.slowestMs.toFixed(2)} ms`,
-  ]);
-  const headings = ['Set', 'In scope, right at first try', 'Out of scope, handled correctly', 'Silently wrong', 'Wrong actions', 'Median', 'Slowest'];
-  return { figures, table: [headings, headings.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('') };
+interface Result {
+  readonly sentence: string;
+  readonly verdict: Verdict;
+  readonly isInScope: boolean;
 }
 
-/** Mean CPU time of a parse in milliseconds, after the run that scored it. */
-function timeOf(sentence: string): number {
-  const before = process.threadCpuUsage();
-  for (let round = 0; round < TIMINGS; round += 1) readSentence(sentence, homeLexicon);
-  const { user, system } = process.threadCpuUsage(before);
-  return (user + system) / 1_000 / TIMINGS;
+const tableOf = ([headings = [], ...rows]: readonly (readonly (string | number)[])[]): string =>
+  [headings, headings.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('');
+
+export async function run({ say, brief }: SuiteOptions): Promise<SuiteResult> {
+  const results = new Map<string, readonly Result[]>();
+  results.set(
+    'held-out',
+    labelledSentences('held-out.txt').map((one) => ({ ...one, ...judge(one), isInScope: isInScope(one) })),
+  );
+  for (const set of SETS) {
+    const judged = blindSentences(set).map(async (one) => ({
+      ...one,
+      verdict: verdictOf(one, await readOnNamedMesh(one.sentence)),
+      isInScope: one.domain !== 'refuse',
+    }));
+    results.set(set, await Promise.all(judged));
+  }
+  const accuracy = [...results].map(([set, all]) => {
+    for (const { verdict, sentence } of all) if (verdict !== 'right') say(`${set}: ${verdict}: ${sentence}`);
+    const share = (some: readonly Result[]): string => `${String(some.filter(({ verdict }) => verdict === 'right').length)} of ${String(some.length)}`;
+    const count = (verdict: Verdict): number => all.filter((one) => one.verdict === verdict).length;
+    return [set, share(all.filter((one) => one.isInScope)), share(all.filter((one) => !one.isInScope)), count('silently wrong'), count('wrong action')];
+  });
+  const sentences = SETS.slice(0, brief ? 1 : undefined).flatMap((set) => blindSentences(set).map(({ sentence }) => sentence));
+  const speed = [['Parser alone, names in memory', ...(await timesOf(sentences, readOnNamedMesh))], ...(await speedOnMesh(sentences))];
+  return {
+    figures: { accuracy, speed },
+    table: `${tableOf([['Set', 'In scope, right', 'Out of scope, right', 'Silently wrong', 'Wrong actions'], ...accuracy])}\n${tableOf([['Time per sentence', 'Median', '95th percentile', 'Slowest'], ...speed])}`,
+  };
+}
+
+/** The services have no replicas, so that no process starts. */
+async function speedOnMesh(sentences: readonly string[]): Promise<readonly (readonly string[])[]> {
+  const mesh = await startAgents(namedLexicon.names);
+  try {
+    const client = mesh.agents[0]?.client;
+    if (client === undefined) throw new Error('the mesh has no node');
+    for (const name of ['web', 'mqtt', 'wiki', 'immich'])
+      await client.call('services.apply', { name, spec: { command: ['true'], replicas: 0 }, skipPlacement: true });
+    await client.call('workflows.apply', { definition: { name: 'backup', steps: { copy: { run: 'true' } } } });
+    await client.call('kv.put', { key: 'greeting', value: 'hi' });
+    return [['`language.plan` over the socket, with live names', ...(await timesOf(sentences, (sentence) => client.call('language.plan', { sentence })))]];
+  } finally {
+    await mesh.stop();
+  }
+}
+
+/** Elapsed time of each sentence in the second of two passes. Nothing is cached by sentence. */
+async function timesOf(sentences: readonly string[], read: (sentence: string) => Promise<unknown>): Promise<readonly string[]> {
+  for (const sentence of sentences) await read(sentence);
+  const times: number[] = [];
+  for (const sentence of sentences) {
+    const startedAt = performance.now();
+    await read(sentence);
+    times.push(performance.now() - startedAt);
+  }
+  times.sort((a, b) => a - b);
+  return [median(times), times[Math.floor(times.length * 0.95)] ?? 0, times.at(-1) ?? 0].map((ms) => `${ms.toFixed(1)} ms`);
 }

@@ -12,6 +12,7 @@ import { recognizeSpeech } from '#agent/features/voice/client/speech-client.ts';
 import { type Grammar, toJsgf, wordsOf } from '#agent/features/voice/common/grammar.ts';
 import type { Transcript } from '#agent/features/voice/common/transcript.ts';
 import { WORDS } from '#agent/features/voice/dialogue/command-table.ts';
+import { chooseTranscript } from '#agent/features/voice/dialogue/free-speech.ts';
 import { CONFIDENCE_LIMITS, INITIAL_STATE, step } from '#agent/features/voice/dialogue/machine.ts';
 import { MODEL_FOLDER } from '#agent/features/voice/engines/installed.ts';
 import { dictionaryOf } from '#agent/features/voice/engines/pronunciation.ts';
@@ -128,7 +129,7 @@ async function unrelatedSpeech(setting: Setting, isTuning: boolean): Promise<Row
     const { effects } = step(INITIAL_STATE, { type: 'heard', ...heard }, { settings, phrasebook, isGuest: false, usesSwitch: false });
     changes.push(effects.some(({ type }) => type === 'adjust' || type === 'mute' || type === 'apply'));
     accepted.push(effects.some(({ type }) => type !== 'say'));
-    const overheard = await hear(setting, samples, phrasebook.wakeGrammar(false));
+    const overheard = await hear(setting, samples, phrasebook.wakeGrammar());
     wakes.push(overheard.prefixConfidence >= LIMITS.wake);
     if (accepted.at(-1) === true || overheard.prefixConfidence > LIMITS.unclear)
       setting.say(`unrelated: "${name}" was heard as "${heard.text}" (${heard.confidence}); wake phrase ${overheard.prefixConfidence}`);
@@ -146,7 +147,7 @@ async function wakePhrase(setting: Setting, isTuning: boolean): Promise<Row> {
   for (let index = 0; index < (isTuning ? 12 : 20); index++) {
     const text = `${WORDS.en.wake}, ${index % 5 === 0 ? '' : setting.corpus.commands[index]?.[0]}`;
     const samples = speak(text, { voice: voiceAt(index), speed: [1, 0.8, 1.1, 0.9][Math.floor(index / 6) + Number(isTuning)] ?? 1 });
-    const heard = await hear(setting, samples, setting.surroundings.phrasebook.wakeGrammar(false));
+    const heard = await hear(setting, samples, setting.surroundings.phrasebook.wakeGrammar());
     results.push(heard.prefixConfidence >= LIMITS.wake);
     if (isTuning || results.at(-1) === false) setting.say(`wake, ${voiceAt(index)}: "${heard.text}" (${heard.prefixConfidence})`);
   }
@@ -175,8 +176,13 @@ async function hear({ agent, surroundings }: Setting, samples: Int16Array, gramm
 }
 
 /** The plan id or the command that the dialogue acts on. Undefined if it asks or refuses instead. */
-async function meaningOf({ agent, surroundings }: Setting, { text, confidence }: Pick<Transcript, 'text' | 'confidence'>): Promise<string | undefined> {
+async function meaningOf({ agent, surroundings }: Setting, decoded: Omit<Transcript, 'prefixConfidence'>): Promise<string | undefined> {
   const { settings, phrasebook } = surroundings;
+  const isQuestion = async (sentence: string): Promise<boolean> => {
+    const plan = await agent.client.call('language.plan', { sentence });
+    return plan.kind === 'plan' && !plan.needsConfirmation;
+  };
+  const { text, confidence } = await chooseTranscript(decoded, { phrasebook, settings, isQuestion });
   const heard = { type: 'heard', text: phrasebook.afterWakePhrase(text) || text, confidence } as const;
   const [effect] = step(INITIAL_STATE, heard, { settings, phrasebook, isGuest: false, usesSwitch: false }).effects;
   if (effect?.type === 'say') return effect.reply.kind === 'answer' ? JSON.stringify(effect.reply) : undefined;

@@ -1,6 +1,5 @@
 /** A mesh that exists only as names, for reading sentences without agents. */
 import { features } from '#agent/features.ts';
-import { loadCatalog } from '#agent/features/config/catalog.ts';
 import { Lexicon } from '#agent/features/language/lexicon.ts';
 import { interpret } from '#agent/features/language/planner.ts';
 import type { Reading } from '#agent/features/language/reading.ts';
@@ -16,16 +15,28 @@ export const namedLexicon = new Lexicon({
 const named = (...names: readonly string[]): readonly { name: string }[] => names.map((name) => ({ name }));
 
 const ANSWERS: Readonly<Record<string, unknown>> = {
-  'services.list': named('web', 'mqtt'),
+  'status.features': features.map(({ name }) => name),
+  'services.list': [
+    { name: 'web', spec: {} },
+    { name: 'mqtt', spec: { volumes: {} } },
+    { name: 'wiki', spec: { volumes: {}, containers: { server: {}, db: {} } } },
+    { name: 'immich', spec: { containers: { server: {}, db: {} } } },
+  ],
+  'services.history': [{ name: 'blog', action: 'stopped' }],
+  'ingress.list': [{ hosts: ['web.local'] }, { hosts: ['wiki.local'] }],
+  'backups.list': [{ host: 'nas', path: '/mnt/usb/store', schedule: {} }],
   'workflows.list': { workflows: named('backup'), runs: [] },
   'pools.status': { pools: named('thumbs') },
   'objects.list': { objects: named('docs/tax.txt'), folders: ['docs/'] },
   'kv.list': { entries: [{ key: 'greeting' }] },
-  'config.get': { nodes: [{ settings: (await loadCatalog(features)).map(({ name }) => ({ key: name })) }] },
   'alerts.list': { alerts: [{ rule: 'disk-full' }] },
   'alerts.rules': { rules: named('disk-full', 'node-down') },
   'forge.list': { strikers: [{ models: [{ id: 'llama:latest' }] }] },
-  'volumes.list': [{ service: 'mqtt', name: 'state' }],
+  'volumes.list': [
+    { service: 'mqtt', name: 'state' },
+    { service: 'wiki', name: 'pages' },
+    { service: 'wiki', name: 'uploads' },
+  ],
   'plugins.manifests': named('weather'),
 };
 

@@ -273,10 +273,16 @@ test('VOIC-12 another node takes over from a recogniser that dies, and with none
   const terminal = await start('kitchen', 'listen');
   // The first node hangs in its recogniser, and loses power there.
   await lan.host(first).writeFile('/usr/bin/pocketsphinx_batch', '#!/bin/sh\ntouch /tmp/decoding; exec sleep 60\n');
-  await terminal.press();
-  await delay(1_000);
-  await terminal.say('what can I say');
-  await waitFor('decoding', { withinMs: 60_000 }, () => lan.host(first).has('/tmp/decoding'));
+  // A node that is too busy to respond within two seconds is passed over, and the next one answers.
+  const answers = () => terminal.lines.filter(({ recognizedBy }) => recognizedBy === second).length;
+  for (let attempt = 0; !lan.host(first).has('/tmp/decoding'); attempt++) {
+    expect(attempt).toBeLessThan(5);
+    if (attempt > 0) for (const line of [/^Say status/, 'silent']) await terminal.sees(line);
+    await terminal.press();
+    await terminal.sees('listening');
+    await terminal.say('what can I say', {}, 1_000);
+    await waitFor('decoding', { withinMs: 60_000 }, () => lan.host(first).has('/tmp/decoding') || answers() > attempt);
+  }
   await expectNobodyQuarantined(lan);
   await lan.host(first).powerCut();
   const cutAt = performance.now();

@@ -1,6 +1,6 @@
 /** Sentences about alerts. */
 import { listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
-import { frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { commandFrame, frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
 const ALERT: NameType = {
@@ -24,7 +24,7 @@ export const vocabulary: Vocabulary = {
         'is anything (firing|alerting)',
       ],
       nouns: [`${ALERTS}, firing, fired, paged`],
-      also: 'active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing',
+      also: 'active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, resolved, history, warning, attention, missed, miss, came in, received, important, serious, urgent, up, state',
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: ({ range }) => (range === undefined ? {} : { all: true }),
       answer: ({ alerts: all }, { node, range }) => {
@@ -89,7 +89,7 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.silence',
       commands: ['alerts silence'],
       examples: ['silence [{rule}] alerts [on {node}] for {time}'],
-      verbs: 'silence, mute, snooze, pause, suppress, quiet, hush, stop',
+      verbs: 'silence, mute, snooze, pause, suppress, quiet, hush, stop, turn off, disable, hold',
       nouns: [ALERTS],
       also: 'me, all, from, about, next, all nodes',
       slots: { rule: { type: RULE }, node: { type: 'node' }, time: { type: 'duration', fallback: '1 hour' } },
@@ -111,7 +111,7 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.notify',
       commands: ['alerts test'],
       examples: ['send a test alert'],
-      verbs: 'send, fire, trigger',
+      verbs: 'send, fire, trigger, raise',
       nouns: ['test', ALERTS],
       also: 'me, message',
       input: () => ({ source: 'test', summary: 'This is a test notification.' }),
@@ -121,6 +121,15 @@ export const vocabulary: Vocabulary = {
             ? 'No receiver is configured, so nothing was sent.'
             : `Queued for ${listOf(receivers)}; \`robonet alerts test\` also checks the delivery.`,
       }),
+    }),
+    commandFrame({
+      method: 'alerts.notify',
+      commands: ['alerts test'],
+      examples: ['test the alerts'],
+      verbs: 'test, try out',
+      nouns: [ALERTS],
+      also: 'receiver, delivery, setup',
+      command: () => ['alerts', 'test'],
     }),
   ],
 };

@@ -39,9 +39,10 @@ export const vocabulary: Vocabulary = {
       commands: ['audit'],
       examples: ['show [me] the audit log [{range}]', 'who did what [{range}]'],
       nouns: [
-        'audit log, audit trail, audit history, who did what, who approved, was approved, were approved, been approved, approval history, command history, commands',
+        `audit log, audit trail, audit history, audit record, audit entries, who did what, who approved, was approved, were approved, been approved, got approved, approval history, past approvals,
+          recent approvals, command history, commands, admin actions, privileged actions, who changed what, who has done what, who ran what`,
       ],
-      also: 'audit, recent, last, latest, entry, run, ran, risky, high-risk, that',
+      also: 'audit, recent, last, latest, entry, run, ran, executed, issued, risky, high-risk, that, action, operation, when',
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: () => ({}),
       answer: auditAnswer,
@@ -60,8 +61,8 @@ export const vocabulary: Vocabulary = {
       method: 'policy',
       commands: ['policy'],
       examples: ['show [me] the [approval] policy'],
-      nouns: ['policy, admission, many approvals, many votes'],
-      also: 'approval, quorum, mode, needed, required, reboot',
+      nouns: ['policy, admission, many approvals, many votes, approval rules, commands need approval, commands require approval, actions need approval'],
+      also: 'approval, quorum, mode, needed, required, reboot, shutdown, security, open, closed, take',
       input: () => ({}),
       answer: ({ admission, voters, commands }) => ({
         text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}.`,
@@ -72,8 +73,13 @@ export const vocabulary: Vocabulary = {
       method: 'approvals.operators',
       commands: ['operator list', 'operator'],
       examples: ['(list|who are) the operators'],
-      nouns: ['operator, admin, administrator, has access, who is allowed, who may, permissions'],
-      also: 'role, rights, run, command, change, thing, do',
+      nouns: [
+        `operator, admin, administrator, has access, have access, got access, with access, who is allowed, who may, permissions, admin access, admin rights, user account, access list, authorized, authorised, roles,
+          who can access, who can control, who can manage, who can administer, who can use, who can run, who can change, who can make, who can log in, who can log into, who can approve,
+          who is allowed to run, who is allowed to change, who is allowed to use, who is allowed to log in, which users, what users, list users, show users`,
+      ],
+      also: 'role, rights, run, command, change, thing, stuff, do, user, people, access, key, account, root, system, else',
+      precedes: true,
       input: () => ({}),
       answer: (operators) => ({
         text: listing(

@@ -8,5 +8,6 @@ export const apps: Feature = {
   exports: ['deployment.ts', 'load.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
 };

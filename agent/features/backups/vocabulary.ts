@@ -1,6 +1,70 @@
 /** Sentences about backups of the object store. */
 import { momentWords } from '#agent/platform/answers.ts';
-import { frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import {
+  ABOUT_STATE,
+  type Answer,
+  type AnswerContext,
+  commandFrame,
+  frame,
+  LATEST_WORDS,
+  type NameType,
+  optionWords,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { Destination } from './contract.ts';
+
+const FOLDER: NameType = { nouns: 'folder, directory, disk, usb disk, drive, usb drive', list: () => Promise.resolve([]), unlisted: /^\/./ };
+const SCHEDULED: NameType = {
+  nouns: 'destination',
+  list: async (api) => (await api.call('backups.list', {})).filter(({ schedule }) => schedule !== null).map(({ host, path }) => `${host}:${path}`),
+};
+const BACK_UP = 'back up, backup store, backup files, backup data, backup everything, backup object store';
+const START = 'make, start, run, take, create, do, kick off, trigger';
+const CONTENTS = 'store, object store, stored, data, file, everything, all, whole, stuff, new, fresh, full';
+const folder = { type: FOLDER, isRequired: true } as const;
+const node = { type: 'node' } as const;
+
+/** People also call a workflow their backup. */
+async function workflowSentences(api: ApiCaller): Promise<readonly string[]> {
+  if (!(await api.call('status.features', {})).includes('workflows')) return [];
+  const runs = (await api.call('workflows.list', {})).runs.filter(({ workflow }) => /back-?up/i.test(workflow)).toSorted((a, b) => a.startedAt - b.startedAt);
+  return [...new Map(runs.map((run) => [run.workflow, run])).values()].map(
+    ({ workflow, state, startedAt }) => `The latest run of the workflow ${workflow} began on ${momentWords(startedAt)}: ${state}.`,
+  );
+}
+
+async function overview(backups: readonly Destination[], _: unknown, { api }: AnswerContext): Promise<Answer> {
+  const sentences = backups.map(({ host, path, schedule, lastGood, lastFailure }) => {
+    const good = lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)}`;
+    const failure = lastFailure === null ? '' : `; its last run failed: ${lastFailure.cause}`;
+    const timing =
+      schedule === null
+        ? 'It has no schedule'
+        : schedule.ended === null
+          ? `It runs every ${formatDuration(schedule.everyMs)}`
+          : `Its schedule has ended: ${schedule.ended}`;
+    return `The backup in ${path} on ${host} ${good}${failure}. ${timing}.`;
+  });
+  return {
+    text: [
+      ...sentences,
+      ...(await workflowSentences(api)),
+      ...(backups.length === 0 ? ['The object store has no known backup; `robonet store backup` makes one.'] : []),
+    ].join(' '),
+    rows: backups.map(({ host, path, lastGood }) => ({
+      backup: `${host}:${path}`,
+      objects: lastGood?.objects ?? null,
+      size: lastGood === null ? null : formatBytes(lastGood.bytes),
+    })),
+  };
+}
+
+function backUp(asked: { readonly folder: string; readonly node: string | undefined }): readonly string[] {
+  return ['store', 'backup', asked.folder, ...optionWords('--on', asked.node)];
+}
 
 export const vocabulary: Vocabulary = {
   topic: 'backups',
@@ -8,20 +72,51 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'backups.list',
       commands: ['store backups'],
-      examples: ['(list|show [me]) [the|my] backups', 'when was the last backup', 'is my data backed up'],
-      nouns: ['backup, backed up'],
-      also: `${STATE_WORDS}, when, last, latest, recent, most recent, old, store, data, file, run, ran, work, succeed, successful, finish, up to date, not, go, went`,
-      slots: { range: { type: 'range' } },
+      examples: [
+        '(list|show [me]) [the|my] backups',
+        'when was the last backup',
+        '(is my data|are my files) backed up',
+        'are (the|my) backups (okay|working|up to date)',
+      ],
+      nouns: [
+        `backup, back-up, backed up, last backup, latest backup, newest backup, recent backup, successful backup, good backup, store backup, any backup, backup of store, last back up,
+          i back up, backup status, backup state, backup health, backup overdue, scheduled backup`,
+      ],
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, ${CONTENTS}, old, ran, succeed, successful, successfully, finish, complete, done, up to date, fresh, stale, overdue, late, go, went, made, taken, next, due,
+        scheduled, schedule, often, set up, configured, kept, saved, written, destination, location, big, size, large, history, usb, usb disk, offsite, generation, happen, being`,
+      slots: { range: { type: 'range' }, node },
       input: () => ({}),
-      answer: (backups) => ({
-        text:
-          backups
-            .map(
-              ({ host, path, lastGood, lastFailure }) =>
-                `The backup in ${path} on ${host} ${lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)}`}${lastFailure === null ? '' : `; its last run failed: ${lastFailure.cause}`}.`,
-            )
-            .join(' ') || 'The store has no known backup. `robonet store backup` makes one.',
-      }),
+      answer: overview,
+    }),
+    frame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['back up the store to {backup}'],
+      verbs: BACK_UP,
+      also: CONTENTS,
+      nouns: ['store, data, file, everything, now'],
+      slots: { backup: { type: SCHEDULED, isRequired: true } },
+      input: ({ backup }) => ({ node: backup.slice(0, backup.indexOf(':')), path: backup.slice(backup.indexOf(':') + 1) }),
+      answer: (_, { backup }) => ({ text: `The backup to ${backup} has started; \`robonet store backups\` shows how it ends.` }),
+    }),
+    commandFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['back up the store to {folder} [on {node}]'],
+      verbs: BACK_UP,
+      also: `${CONTENTS}, into, onto, at`,
+      slots: { folder, node },
+      command: backUp,
+    }),
+    commandFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['make a backup in {folder} [on {node}]'],
+      verbs: START,
+      nouns: ['backup'],
+      also: `${CONTENTS}, into, onto, at`,
+      slots: { folder, node },
+      command: backUp,
     }),
   ],
 };

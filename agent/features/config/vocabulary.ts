@@ -1,30 +1,63 @@
 /** Sentences about settings. */
 import { isWithin, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
-import { type Answer, frame, type NameType, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { type Answer, type AnyFrame, commandFrame, frame, LATEST_WORDS, type NameType, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import type { ChangeView } from './contract.ts';
 
-const SETTING: NameType = {
-  nouns: 'setting, option, config, configuration, value, parameter',
-  list: async (api) => (await api.call('config.get', {})).nodes.flatMap(({ settings }) => settings.map(({ key }) => key)),
-  aliases: (key) => (key === 'log_level' ? ['logging level', 'loglevel'] : key.startsWith('objects.') ? [key.replace('objects', 'store')] : []),
-  unlisted: /^[a-z]+(_[a-z]+)+$/,
+/** Listed here, because the catalogue of settings loads the contract of every feature. `vocabulary.test.ts` of the language feature compares the two. */
+const KEYS = `discovery labels tasks_per_user log_level metrics.enabled logs.enabled objects.copies objects.grace objects.keep objects.purge_grace objects.capacity objects.daily_writes
+  images.insecure ingress.proxy ingress.dns plugins.scripts plugins.on_violation forge.daily_tokens voice.language voice.alertNodes voice.quietHours voice.sttServer voice.ttsServer`;
+/** Everyday words, which name a setting only beside the word "setting". */
+const PLAIN_KEYS = 'name port interfaces peers skills folders tasks';
+const ALIASES: Readonly<Record<string, readonly string[]>> = {
+  log_level: ['logging level', 'loglevel', 'log levels', 'verbosity', 'log verbosity', 'logging verbosity', 'debug level'],
+  tasks_per_user: ['task limit', 'task limit per user', 'per user task limit'],
+  'objects.copies': ['replication factor', 'number of copies', 'copy count'],
+  'objects.keep': ['version retention'],
+  'forge.daily_tokens': ['token limit', 'daily token limit'],
+  'voice.quietHours': ['quiet hours'],
 };
+const SETTING: NameType = {
+  nouns: 'setting, option, config, configuration, value, parameter, config key, config option, config value',
+  list: () => Promise.resolve([...KEYS.split(/\s+/), ...PLAIN_KEYS.split(' ').map((plain) => `${plain} setting`)]),
+  aliases: (key) => [...(ALIASES[key] ?? []), key.replace(/^objects/, 'store'), key.split(' ').toReversed().join(' ')],
+  unlisted: /^[a-z]+(_[a-z]+)+$|^(labels|folders|skills)\.[\w-]+$/,
+  takesPrecedence: true,
+};
+const SWITCHES = {
+  'metrics.enabled': 'metrics, metrics.enabled, metrics collection, metric recording',
+  'logs.enabled': 'logs.enabled',
+  'ingress.dns': 'ingress.dns, ingress dns, dns',
+  'ingress.proxy': 'ingress.proxy, ingress proxy, proxy',
+  'plugins.scripts': 'plugins.scripts, plugin scripts',
+  discovery: 'discovery, mdns discovery',
+};
+const SWITCH_VALUES: Readonly<Record<string, string>> = { on: 'true', off: 'false' };
+const LEVELS = { debug: 'debug, verbose', info: 'info, normal', notice: 'notice', warning: 'warning, warn', error: 'error' };
 const key = { type: SETTING, isRequired: true } as const;
 const node = { type: 'node' } as const;
 const CONFIG = 'config, configuration, setting, configured';
-const EVERYWHERE = 'all nodes, every node, everywhere, mesh, whole mesh, mesh-wide, all machines';
-const CHANGES = 'history, change, modified, edited, touched';
-const WHEN = 'when, last, latest, recent, log, made';
+const EVERYWHERE =
+  'all nodes, every node, everywhere, mesh, whole mesh, mesh-wide, all machines, every machine, cluster, whole cluster, cluster-wide, across, globally, everything, all';
+const CHANGES = 'history, change, modified, edited, touched, altered, tweaked, messed with, updated, changelog, revision';
+const WHEN = `${LATEST_WORDS}, log, made, past, previous, version`;
 const by = 'a sentence';
 
+const keyOf = (name: string): string => name.replace(/ setting$/, '');
 const shown = (value: unknown): string => (value === null ? 'not set' : typeof value === 'string' ? value : JSON.stringify(value));
 const changed = ({ change }: { readonly change: { readonly version: number } | null }): { text: string } => ({
   text: change === null ? 'Nothing to change.' : `The change is version ${String(change.version)}; \`robonet config history\` shows whether it was applied.`,
 });
 
+function valueAnswer({ nodes, unreachable }: OutputOf<Api['config.get']>, key: string): Answer {
+  const rows = nodes.flatMap(({ node, settings }) => settings.map((one) => ({ node, key: one.key, value: shown(one.value), from: one.source })));
+  const values = [...Map.groupBy(rows, ({ value }) => value)].map(([value, group]) => `${value} on ${listOf(group.map(({ node }) => node))}`);
+  return { text: `${key} is ${values.join('; ') || 'unknown'}.${unknownFor(unreachable)}`, rows };
+}
+
 function historyAnswer(changes: readonly ChangeView[], { key, range }: { readonly key?: string; readonly range: TimeRange | undefined }): Answer {
   const rows = changes
-    .filter(({ at, edits }) => isWithin(at, range) && (key === undefined || edits.some((edit) => edit.key === key)))
+    .filter(({ at, edits }) => isWithin(at, range) && (key === undefined || edits.some((edit) => edit.key === keyOf(key))))
     .map(({ version, at, by, state, edits }) => ({
       version,
       time: momentWords(at),
@@ -43,6 +76,18 @@ function historyAnswer(changes: readonly ChangeView[], { key, range }: { readonl
   return { text, rows: rows.slice(0, 20) };
 }
 
+const toggle = (verbs: string, isOn: boolean): AnyFrame =>
+  frame({
+    method: 'config.change',
+    commands: ['config set'],
+    examples: [`turn ${isOn ? 'on' : 'off'} {key} [on {node}]`],
+    verbs,
+    also: `${EVERYWHERE}, again, back, setting`,
+    slots: { key: { type: { choices: SWITCHES }, isRequired: true }, node },
+    input: ({ key, node }) => ({ edits: key.map((one) => ({ key: one, node, text: String(isOn) })), by }),
+    answer: changed,
+  });
+
 export const vocabulary: Vocabulary = {
   topic: 'settings of the mesh',
   frames: [
@@ -50,22 +95,28 @@ export const vocabulary: Vocabulary = {
       method: 'config.get',
       commands: ['config get', 'config explain'],
       examples: ['what is the setting {key} [on {node}]', 'what is the log level [on [the] {node}]'],
-      nouns: [`${CONFIG}, what, which, show, get, value, set, tell, check, explain, why, how many, current, level`],
-      also: 'using, use, come, effect, allowed, limit, running',
+      nouns: [`${CONFIG}, what, which, show, get, value, set, tell, check, explain, why, how many, current, level, on, enabled, is, print, read, look up`],
+      also: 'using, use, come, effect, effective, allowed, limit, running, disabled, off, turned, default, kept, keep, maximum, max, debug, info, warning, error, same',
       slots: { key, node },
-      input: ({ key, node }) => ({ key, node }),
-      answer: ({ nodes, unreachable }, { key }) => {
-        const rows = nodes.flatMap(({ node, settings }) => settings.map((one) => ({ node, key: one.key, value: shown(one.value), from: one.source })));
-        const values = [...Map.groupBy(rows, ({ value }) => value)].map(([value, group]) => `${value} on ${listOf(group.map(({ node }) => node))}`);
-        return { text: `${key} is ${values.join('; ') || 'unknown'}.${unknownFor(unreachable)}`, rows };
-      },
+      input: ({ key, node }) => ({ key: keyOf(key), node }),
+      answer: (settings, { key }) => valueAnswer(settings, keyOf(key)),
+    }),
+    frame({
+      method: 'config.get',
+      commands: ['config get'],
+      examples: ['is debug logging enabled [on {node}]'],
+      nouns: ['is, how', 'debug logging, verbose logging, debug mode, verbose'],
+      also: 'enabled, disabled, off, turned, active, logging',
+      slots: { node },
+      input: ({ node }) => ({ key: 'log_level', node }),
+      answer: (settings) => valueAnswer(settings, 'log_level'),
     }),
     frame({
       method: 'config.get',
       commands: ['config get'],
       examples: ['(show [me]|list) the (configuration|settings) [of {node}]'],
       nouns: [CONFIG],
-      also: 'effect, effective, active, value',
+      also: 'effect, effective, active, value, full, complete, running, default, differ, different, non-default, custom, overridden, applied, use, using, option, like, not',
       slots: { node },
       input: ({ node }) => ({ node }),
       answer: ({ nodes: [first], unreachable }) => {
@@ -104,40 +155,86 @@ export const vocabulary: Vocabulary = {
       method: 'config.change',
       commands: ['config set'],
       examples: ['set {key} to {value} [on {node}]'],
-      verbs: 'set, config set, change, switch, put, turn, raise, lower, increase, decrease, reduce, bump, configure',
-      also: `${EVERYWHERE}, back, up to, down to`,
+      verbs: 'set, config set, change, switch, put, turn, raise, lower, increase, decrease, reduce, bump, configure, update, make, drop',
+      also: `${EVERYWHERE}, back, up to, down to, only`,
       slots: { key, node, value: { type: 'word', isRequired: true, after: 'to, =, at, as' } },
-      input: ({ key, node, value }) => ({ edits: [{ key, node, text: value }], by }),
+      input: ({ key, node, value }) => ({ edits: [{ key: keyOf(key), node, text: SWITCH_VALUES[value] ?? value }], by }),
+      answer: changed,
+    }),
+    frame({
+      method: 'config.change',
+      commands: ['config set'],
+      examples: ['set the log level to {level} [on {node}]'],
+      verbs: 'set, make, use, switch, change, put, turn, raise, lower, bump',
+      nouns: ['log level, log_level, loglevel, logging to, logging back to, verbosity'],
+      also: `${EVERYWHERE}, level, into, at, back`,
+      slots: { level: { type: { choices: LEVELS }, isRequired: true, isSingle: true }, node },
+      input: ({ level: [text], node }) => ({ edits: [{ key: 'log_level', node, text }], by }),
       answer: changed,
     }),
     frame({
       method: 'config.change',
       commands: ['config set'],
       examples: ['turn on debug logging [on {node}]'],
-      verbs: 'turn on, switch on, enable',
-      nouns: ['debug, verbose', 'logging, log'],
-      also: EVERYWHERE,
+      verbs: 'turn on, switch on, enable, activate',
+      nouns: ['debug, verbose', 'logging, log, mode'],
+      also: `${EVERYWHERE}, level`,
       slots: { node },
       input: ({ node }) => ({ edits: [{ key: 'log_level', node, text: 'debug' }], by }),
       answer: changed,
     }),
     frame({
       method: 'config.change',
+      commands: ['config set'],
+      examples: ['turn off debug logging [on {node}]'],
+      verbs: 'turn off, switch off, disable, stop',
+      nouns: ['debug, verbose', 'logging, log, mode'],
+      also: `${EVERYWHERE}, again`,
+      slots: { node },
+      input: ({ node }) => ({ edits: [{ key: 'log_level', node, text: 'info' }], by }),
+      answer: changed,
+    }),
+    frame({
+      method: 'config.change',
+      commands: ['config set'],
+      examples: ['keep {copies} copies of each file'],
+      verbs: 'keep, store',
+      nouns: ['copies, replicas', 'each file, every file, each object, every object, all files, everything'],
+      also: 'store, in store',
+      slots: { copies: { type: 'number', isRequired: true } },
+      input: ({ copies }) => ({ edits: [{ key: 'objects.copies', text: String(copies) }], by }),
+      answer: changed,
+    }),
+    toggle('turn on, switch on, enable, activate', true),
+    toggle('turn off, switch off, disable, deactivate', false),
+    frame({
+      method: 'config.change',
+      commands: ['config unset'],
+      examples: ['unset the setting {key} [on {node}]', 'set {key} back to the default'],
+      verbs: 'set, put, return, change, restore, revert, switch',
+      nouns: ['to default, to its default, default'],
+      also: 'back',
+      slots: { key, node },
+      input: ({ key, node }) => ({ edits: [{ key: keyOf(key), node }], by }),
+      answer: changed,
+    }),
+    frame({
+      method: 'config.change',
       commands: ['config unset'],
       examples: ['unset the setting {key} [on {node}]'],
-      verbs: 'unset, reset',
-      also: 'default, its, back',
+      verbs: 'unset, reset, clear',
+      also: 'default, its, back, override',
       slots: { key, node },
-      input: ({ key, node }) => ({ edits: [{ key, node }], by }),
+      input: ({ key, node }) => ({ edits: [{ key: keyOf(key), node }], by }),
       answer: changed,
     }),
     frame({
       method: 'config.change',
       commands: ['config rollback'],
       examples: ['roll back the last configuration change'],
-      verbs: 'roll back, rollback, undo, revert',
+      verbs: 'roll back, rollback, undo, revert, go back, take back, put back',
       nouns: [CONFIG],
-      also: 'last, latest, previous, most recent, change, version, that',
+      also: 'last, latest, previous, most recent, recent, change, edit, update, version, that, i made, one, way, how, they were, it was, before',
       input: () => ({ rollBackTo: 'previous' as const, by }),
       answer: changed,
     }),
@@ -150,6 +247,19 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true }, name: { type: 'word', isRequired: true, after: 'to, as' } },
       input: ({ node, name }) => ({ edits: [{ key: 'name', node, text: name }], by }),
       answer: changed,
+    }),
+    commandFrame({
+      method: 'config.change',
+      commands: ['node label'],
+      examples: ['label {node} with {label} = {value}'],
+      verbs: 'label, tag',
+      also: 'node',
+      slots: {
+        node: { type: 'node', isRequired: true },
+        label: { type: 'word', isRequired: true, after: 'with, as' },
+        value: { type: 'word', isRequired: true, after: '=' },
+      },
+      command: ({ node, label, value }) => ['node', 'label', node, `${label}=${value}`],
     }),
   ],
 };

@@ -7,6 +7,7 @@ export const federation: Feature = {
   requires: ['approvals', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: true,

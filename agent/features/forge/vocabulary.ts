@@ -1,15 +1,19 @@
 /** Sentences about language models. */
 import { counted, momentWords, unknownFor } from '#agent/platform/answers.ts';
-import { type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { ABOUT_STATE, type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { DAY } from '#core/time/time.ts';
 import type { StrikerList } from './contract.ts';
 
-const MODELS = 'model, language model, ai model, llm, striker, forge';
+const MODELS = 'model, language model, ai model, llm, striker, forge, ollama, chatbot, local model, local ai';
 const MODEL: NameType = {
   nouns: 'model',
   list: async (api) => [...new Set((await api.call('forge.list', {})).strikers.flatMap(({ models }) => models.map(({ id }) => id)))],
-  aliases: (id) => [id.replace(/:.*/, '')],
+  aliases: (id) => [id.replace(/:.*/, ''), id.replace(/[^a-z].*/i, '')],
 };
+
+const ASK = 'ask, prompt, tell';
+const TASK = /^(to )?(explain|write|summari[sz]e|translate|describe|tell|answer|suggest|draft|compose|generate|come up with)\b/i;
+const prompt = { type: 'text', isRequired: true } as const;
 
 function modelsAnswer({ strikers, unreachable }: StrikerList, asked: { readonly node?: string | undefined; readonly model?: string }): Answer {
   const rows = strikers
@@ -28,8 +32,8 @@ export const vocabulary: Vocabulary = {
       method: 'forge.list',
       commands: ['forge list'],
       examples: ['(list|show [me]) [the] language models [on {node}]', '(what|which) [language] models (are available|do i have)'],
-      nouns: ['models, language model, ai model, llm, striker, forge'],
-      also: `${STATE_WORDS}, available, loaded, installed, ready, use, serve, served, serving, local, ai, ask, server, host`,
+      nouns: [`${MODELS}, ai, inference server`],
+      also: `${ABOUT_STATE}, loaded, installed, use, i use, serve, served, serving, local, locally, ai, ask, server, hosted, downloaded, offer, chat, talk, large, backend, endpoint, set up`,
       slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: modelsAnswer,
@@ -38,7 +42,11 @@ export const vocabulary: Vocabulary = {
       method: 'forge.list',
       commands: ['forge list'],
       examples: ['which models can i use'],
-      nouns: ['models', 'we have, i have, available, installed, loaded, i use, we use, i ask, there, served, serving, ready'],
+      nouns: [
+        'models, llm, ai model',
+        'we have, i have, available, installed, loaded, i use, we use, i ask, there, served, serving, ready, downloaded, hosted, ai, running',
+      ],
+      also: 'ai, local, locally, language, i use, available',
       precedes: true,
       input: () => ({}),
       answer: (list) => modelsAnswer(list, {}),
@@ -47,7 +55,8 @@ export const vocabulary: Vocabulary = {
       method: 'forge.list',
       commands: ['forge list'],
       examples: ['where is the model {model} running'],
-      nouns: [`${STATE_WORDS}, where, available, loaded, ready, serve, which node`],
+      nouns: [`${STATE_WORDS}, where, loaded, installed, serve, host, which node, which machine, which pi, we have, i have`],
+      also: ABOUT_STATE,
       slots: { model: { type: MODEL, isRequired: true } },
       input: () => ({}),
       answer: modelsAnswer,
@@ -56,8 +65,9 @@ export const vocabulary: Vocabulary = {
       method: 'forge.usage',
       commands: ['forge usage'],
       examples: ['[show] [the] token usage [{range}]', 'how many tokens (did (i|we) use|have (i|we) used) [{range}]'],
-      nouns: [`token, ${MODELS}, ai`, 'token, usage, used, spent, consumed, energy'],
-      also: 'use, using, most, burn, burned, user, total',
+      nouns: [`token, ${MODELS}, ai`, 'token, usage, used, using, spent, consumed, consumption, energy, requests, prompts, queries, stats, statistics'],
+      also: 'use, most, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily',
+      precedes: true,
       slots: { range: { type: 'range' } },
       input: ({ range }, now) => (range === undefined ? {} : { days: Math.min(400, Math.max(1, Math.ceil((now - range.from) / DAY))) }),
       answer: ({ rows, unreachable }, { range }) => ({
@@ -75,9 +85,37 @@ export const vocabulary: Vocabulary = {
       method: 'forge.ask',
       commands: ['forge ask'],
       examples: ['ask the model {prompt}'],
-      verbs: 'ask',
-      nouns: [`${MODELS}, ai, local model`],
-      slots: { prompt: { type: 'text', isRequired: true } },
+      verbs: ASK,
+      nouns: [`${MODELS}, ai, assistant`],
+      slots: { prompt },
+      input: ({ prompt }) => ({ prompt }),
+      answer: ({ text }) => ({ text }),
+    }),
+    frame({
+      method: 'forge.ask',
+      commands: ['forge ask'],
+      examples: ['ask {model} {prompt}'],
+      verbs: ASK,
+      slots: { model: { type: MODEL, isRequired: true }, prompt },
+      input: ({ model, prompt }) => ({ model, prompt }),
+      answer: ({ text }) => ({ text }),
+    }),
+    frame({
+      method: 'forge.ask',
+      commands: ['forge ask'],
+      examples: ['have {model} {prompt}'],
+      verbs: 'have, get, let, make, use',
+      slots: { model: { type: MODEL, isRequired: true }, prompt: { ...prompt, startsWith: TASK } },
+      input: ({ model, prompt }) => ({ model, prompt }),
+      answer: ({ text }) => ({ text }),
+    }),
+    frame({
+      method: 'forge.ask',
+      commands: ['forge ask'],
+      examples: ['have the model {prompt}'],
+      verbs: 'have, get, let, make, use',
+      nouns: [`${MODELS}, ai, assistant`],
+      slots: { prompt: { ...prompt, startsWith: TASK } },
       input: ({ prompt }) => ({ prompt }),
       answer: ({ text }) => ({ text }),
     }),

@@ -1,7 +1,9 @@
 /** Sentences about container images. */
 import { listing } from '#agent/platform/answers.ts';
-import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+
+const IMAGE = { nouns: 'image, container image, docker image', list: () => Promise.resolve([]) };
 
 export const vocabulary: Vocabulary = {
   topic: 'images',
@@ -11,7 +13,7 @@ export const vocabulary: Vocabulary = {
       commands: ['image list'],
       examples: ['(list|show [me]) the [container] images'],
       nouns: ['image'],
-      also: 'container, docker, podman, stored, pulled, cached, available, use, used, unused, size, big',
+      also: 'container, docker, podman, stored, pulled, cached, available, use, used, using, unused, size, big, space, take up, downloaded, local, oci, not',
       input: () => ({}),
       answer: (images) => ({
         text: listing(
@@ -20,6 +22,41 @@ export const vocabulary: Vocabulary = {
         ),
         rows: images.map(({ name, bytes, usedBy }) => ({ image: name, size: formatBytes(bytes), 'used by': usedBy.join(', ') })),
       }),
+    }),
+    commandFrame({
+      method: 'images.pull',
+      commands: ['image pull'],
+      examples: ['pull the image {image}'],
+      verbs: 'pull, docker pull',
+      slots: { image: { type: { ...IMAGE, unlisted: /^[a-z0-9][\w./-]*:[\w.-]+$/ }, isRequired: true, after: 'image' } },
+      command: ({ image }) => ['image', 'pull', image],
+    }),
+    commandFrame({
+      method: 'images.prune',
+      commands: ['image prune'],
+      examples: ['prune the unused images'],
+      verbs: 'prune, clean up, cleanup, clean, clean out, tidy up',
+      nouns: ['image'],
+      also: 'unused, old, dangling, stale, unneeded, container, docker, podman, all',
+      command: () => ['image', 'prune'],
+    }),
+    commandFrame({
+      method: 'images.prune',
+      commands: ['image prune'],
+      examples: ['remove the unused images'],
+      verbs: 'remove, delete, purge, clear, clear out, get rid of',
+      nouns: ['image', 'unused, old, dangling, stale, unneeded'],
+      also: 'container, docker, podman, all',
+      command: () => ['image', 'prune'],
+    }),
+    commandFrame({
+      method: 'images.setup',
+      commands: ['image setup'],
+      examples: ['install podman on {node}'],
+      verbs: 'install, set up, setup, enable',
+      nouns: ['podman, container, container support'],
+      slots: { node: { type: 'node', isRequired: true } },
+      command: ({ node }) => ['image', 'setup', '--on', node],
     }),
   ],
 };

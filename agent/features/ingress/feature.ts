@@ -8,6 +8,7 @@ export const ingress: Feature = {
   exports: ['publication.ts', 'publish-options.ts', 'publish-spec.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   // The services feature starts it once a service is published.

@@ -3,7 +3,7 @@ import { counted, listing } from '#agent/platform/answers.ts';
 import { frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 const KEY: NameType = { nouns: 'key', list: async (api) => (await api.call('kv.list', { local: true })).entries.map(({ key }) => key) };
-const KV = 'kv, kv store, key-value, key-value store, key value store';
+const KV = 'kv, kv store, key-value, key-value store, key value store, key value, key/value, key/value store';
 const key = { type: KEY, isRequired: true, after: 'key, kv get, kv put, kv set' } as const;
 
 export const vocabulary: Vocabulary = {
@@ -14,7 +14,7 @@ export const vocabulary: Vocabulary = {
       commands: ['kv list'],
       examples: ['list the keys'],
       nouns: [`keys, ${KV}`],
-      also: 'value, entry, stored, set, contents',
+      also: 'value, entry, stored, set, contents, pair, store',
       input: () => ({}),
       answer: ({ entries }) => ({
         text: listing(
@@ -28,7 +28,7 @@ export const vocabulary: Vocabulary = {
       method: 'kv.get',
       commands: ['kv get'],
       examples: ['value of the key {key}'],
-      nouns: [`key, value, set to, get, read, look up, stored under, ${KV}`],
+      nouns: [`key, value, set to, get, read, look up, stored under, what is, show, print, ${KV}`],
       also: 'stored, under, store',
       slots: { key },
       input: ({ key }) => ({ key }),
@@ -38,7 +38,7 @@ export const vocabulary: Vocabulary = {
       method: 'kv.put',
       commands: ['kv put'],
       examples: ['set the key {key} to {value}'],
-      verbs: 'set, change, update, kv set, kv put',
+      verbs: 'set, change, update, put, kv set, kv put',
       also: `${KV}, value`,
       slots: { key, value: { type: 'word', isRequired: true, after: 'to, =' } },
       input: ({ key, value }) => ({ key, value }),
@@ -48,7 +48,7 @@ export const vocabulary: Vocabulary = {
       method: 'kv.delete',
       commands: ['kv delete'],
       examples: ['delete the key {key}'],
-      verbs: 'delete, remove',
+      verbs: 'delete, remove, unset, drop, clear',
       nouns: [`key, ${KV}`],
       also: 'from',
       slots: { key: { type: KEY, isRequired: true } },

@@ -10,9 +10,9 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
     commands: [
       {
         name: 'do',
-        summary: 'query or control nodes in plain English; the plan is shown first',
+        summary: 'ask about the mesh or change it, in plain English',
         description:
-          'Every word reaches the plan, or you are asked. A change (reboot, shut down, restart a service, update packages, copy a named folder, run a script or a skill, fetch or push a file) shows its nodes and needs your confirmation, then the approval of the mesh. "Every night" or "tomorrow at 6 am" schedules it (`robonet schedule`), and "tell me if …" adds a notification. It works offline, and a sentence has the same plan on every node.',
+          'Every word reaches the plan, or you are asked. The names of your nodes, services, apps, workflows and stored files are words. A change shows its plan and needs your confirmation, then the usual approval of the mesh. "Every night" or "tomorrow at 6 am" schedules it (`robonet schedule`), and "tell me if …" adds a notification. It works offline, and a sentence has the same plan on every node.',
         arguments: [{ form: '<sentence...>', text: 'the sentence, in quotes' }],
         options: [
           { flags: '--plan', text: 'only show the plan; no node is contacted' },
@@ -29,6 +29,8 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
         examples: [
           ['robonet do "which nodes are hot and low on disk?"', 'the nodes that meet both conditions, with their values'],
           ['robonet do "run a security scan on all nodes with AI capability and report anomalies"', 'how one node differs from the others'],
+          ['robonet do "what happened last night?"', 'outages and warnings, from the timeline'],
+          ['robonet do "roll the wiki back"', 'an app or service by its name; asks for confirmation'],
           ['robonet do "restart nginx on all nodes in the kitchen"', 'shows the nodes and asks for confirmation'],
           ['robonet do "update all nodes except attic, then reboot them"', 'two steps, one confirmation'],
           ['robonet do "is nginx running on attic?"', 'one sentence, then the details'],

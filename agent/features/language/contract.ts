@@ -46,6 +46,8 @@ export interface SpeechGrammar {
   readonly templates: readonly { readonly template: string; readonly changes: boolean }[];
   /** The spoken entries of each list, such as `node: ['pi attic']`. The parser accepts them in this form. */
   readonly lists: Readonly<Record<string, readonly string[]>>;
+  /** Further words that the parser knows, for a recogniser that does not need whole templates. */
+  readonly words?: readonly string[];
   /** One plain template for each operation of a feature. The order does not depend on the mesh, and a list may be empty. */
   readonly menu?: readonly { readonly topic: string; readonly label: string; readonly template: string }[];
 }

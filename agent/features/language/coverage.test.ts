@@ -9,23 +9,20 @@ const EXEMPT = {
   'the queries and actions of `robonet verbs` cover it':
     'status, nodes, node, ask, run, reboot, shutdown, restart-service, update-packages, file get, file put',
   'it is an interface itself': 'do, verbs, ui, voice listen, voice ask, voice switch, voice setup, voice settings, voice phrase *',
-  'it reads or writes files of the caller': `apply, store put, store get, store backup, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev,
-    plugin sign, plugin install, plugin upgrade, plugin script, seed *, forge batch, forge fetch-model`,
+  'it works on a file that the caller writes or builds': `apply, alerts apply, workflow check, workflow apply, workflow schema, plugin new, plugin dev, plugin sign, plugin upgrade,
+    plugin script, seed *, forge batch, forge fetch-model, app config, image push, volume import`,
   'it takes a command line or a definition':
-    'service run, map, worker *, pool submit, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, node label',
-  'it runs until it is interrupted': 'kv watch, shell *, forward *',
+    'service run, app exec, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
+  'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
     'task, trace, alerts unsilence, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
-  'it shows, takes or signs with a credential': `secret set, store key, store s3, store s3-key *, forge api, prometheus *, invite, approve, deny, operator key, operator add, operator revoke, context *,
-    identity *, federation *, plugin trust, plugin revoke, plugin authors`,
-  'it cannot be undone, so its own command shows what is lost':
-    'node forget, node close, leave, secret revoke, store prune, store purged, plugin remove, forge remove',
-  'it changes who may decide':
-    'policy quorum, policy admission, policy rights, voters add, voters remove, node verify, node allow, node unbar, sentinel mode, alerts adopt, workflow adopt',
-  'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, service restore, workflow restore, alerts restore,
+  'it shows, takes or signs with a credential': `secret set, store key, store s3-key *, forge api, prometheus *, approve, deny, operator key, operator add, operator revoke, context *,
+    identity *, federation *, plugin trust, plugin revoke, name certificate`,
+  'it cannot be undone, so its own command shows what is lost': 'node close, leave, secret revoke, store prune, store purged, forge remove',
+  'it changes who may decide': 'policy quorum, policy admission, policy rights, node verify, node allow, alerts adopt, workflow adopt',
+  'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,
     node restore, store rebuild, drill *`,
-  'it sets up the machine that it runs on': 'init, join, agent *, update, colonize *, store disk',
-  'it has no vocabulary yet': 'app *, name *, image *, volume *, address *, ingress *, service address, service publish',
+  'it sets up the machine that it runs on': 'init, join, agent *, colonize *, store disk',
 };
 
 const { frames } = await loadVocabularies(features);
@@ -40,5 +37,6 @@ test('every command has a frame or a stated exemption', () => {
 test('a frame names real commands, and has verbs exactly if its method changes something', async () => {
   const methods = Object.assign({}, ...(await Promise.all(features.map(contractOf))).map(({ api }) => api));
   expect(frames.flatMap(({ frame }) => frame.commands.filter((command) => !commands.includes(command)))).toEqual([]);
-  expect(frames.filter(({ frame, verbs }) => (methods[frame.method].risk === 'read') === verbs.size > 0).map(({ frame }) => frame.method)).toEqual([]);
+  const calls = frames.filter(({ frame }) => frame.command === undefined);
+  expect(calls.filter(({ frame, verbs }) => (methods[frame.method].risk === 'read') === verbs.size > 0).map(({ frame }) => frame.method)).toEqual([]);
 });

@@ -132,7 +132,9 @@ const groupsOfNodes: Rule = (tokens, lexicon) =>
 
 /** "Which is hotter, attic or shed?" ranks the two. */
 const comparedNodes: Rule = (tokens) => {
-  if (tokens.filter(({ kind }) => kind === 'name').length !== 2 || has(tokens, 'number')) return tokens;
+  const names = tokens.filter((token) => token.kind === 'name');
+  const isGroup = names.length === 1 && (names[0]?.names.length ?? 0) > 1 && !has(tokens, 'than') && !tokens.some(({ text }) => text.endsWith(' than'));
+  if ((names.length !== 2 && !isGroup) || has(tokens, 'number')) return tokens;
   return tokens.flatMap((token) => {
     if (token.kind === 'than') return [];
     if (token.kind === 'more' || token.kind === 'less')

@@ -8,6 +8,7 @@ import { callWords, type Graph, stepOf, stepWords } from '#agent/features/plans/
 import { conclusionDocument } from '#agent/features/plans/print-conclusion.ts';
 import { anomalyLines, answerLines } from '#agent/features/queries/ask-command.ts';
 import { COMPARED_MIN } from '#agent/features/queries/compare.ts';
+import type { Feature } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -56,13 +57,17 @@ export async function callIntent(
   plan: Plan,
   intent: NonNullable<PlanReading['intent']>,
   mesh: Mesh,
+  features: readonly Feature[],
   invocation: Invocation,
   context: VerbContext,
-): Promise<ExitCode> {
+): Promise<number> {
   const { output, signal } = context;
   const call = stepOf(plan.steps, 'call');
   assert(call !== undefined, "an intent's plan is one call");
-  const lines = [`plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`, `  ${stepWords(call)}`].map(printable);
+  const commandLine = intent.command === undefined ? undefined : `robonet ${intent.command.join(' ')}`;
+  const lines = [`plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`, `  ${commandLine ?? stepWords(call)}`].map(
+    printable,
+  );
   if (invocation.flag('plan')) {
     output.document('sentence', {
       ...plan,
@@ -72,11 +77,12 @@ export async function callIntent(
     return EXIT.ok;
   }
   if (!intent.isReadOnly && invocation.flag('dryRun')) {
-    sayWould(context, printable(`call ${callWords(call)}`));
+    sayWould(context, printable(commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`));
     return EXIT.ok;
   }
   if (!intent.isReadOnly) output.note(...lines.map(output.notePalette.dim));
   if (!intent.isReadOnly) await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
+  if (intent.command !== undefined) return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
   const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent);
   if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
   const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }));

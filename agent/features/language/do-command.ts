@@ -23,7 +23,7 @@ import { bound, conclude } from './stage.ts';
 import { asSchedule } from './wait.ts';
 import { summaryOf } from './wording.ts';
 
-export async function doSentence(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function doSentence(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const api = bound(client, { signal });
@@ -60,7 +60,7 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
       invocation.flag('dryRun') || invocation.flag('plan'),
     );
   }
-  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, invocation, context);
+  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
     return (await import('./do-schedule.ts')).keepSchedule({ client, ...plan, steps: asSchedule(graph, Date.now()) }, invocation, context);
   return runNow(client, plan, mesh, invocation, context);

@@ -1,11 +1,11 @@
 /** Assigns every word of a sentence to a verb, noun or slot of one frame, in any order. Pure. */
 import type { NameType, TimeRange } from '#agent/platform/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
-import { ARTICLE, type CompiledFrame, type CompiledSlot, FILLER_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import { ARTICLE, type CompiledFrame, type CompiledSlot, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
 import { NOT_A_VALUE, spokenForm } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
-import { durationOf, rangeOf } from './time-range.ts';
+import { durationOf, momentOf, rangeOf } from './time-range.ts';
 import { textOf } from './tokenize.ts';
 
 /** Consecutive words. `next` is the position after them. */
@@ -15,8 +15,10 @@ interface Gram {
   readonly typed: string;
   readonly start: number;
   readonly next: number;
+  readonly followsComma: boolean;
   /** What it names, worked out when a frame first asks. */
   range?: readonly [TimeRange | undefined];
+  moment?: readonly [number | undefined];
   nodes?: readonly string[];
   forms?: readonly string[];
 }
@@ -28,7 +30,7 @@ export interface Said {
   readonly now: number;
   /** At each position, the phrases that begin there, shortest first. Articles are left out. */
   readonly grams: readonly (readonly Gram[])[];
-  readonly keys: readonly string[];
+  readonly keys: ReadonlySet<string>;
 }
 
 export interface Fill {
@@ -58,45 +60,102 @@ export interface FillOptions {
   /** Any few words may be a name of a type that is not loaded. */
   readonly guessesNames?: boolean;
   readonly allowsMissingSlots?: boolean;
+  /** Verbs of change. A question may contain one only as a name, or inside a longer phrase of its own. */
+  readonly changes?: readonly { readonly at: number; readonly next: number }[];
 }
 
-const SCORES = { verb: 6, noun: 4, name: 5, slot: 3, functionNoun: 2, unlisted: 1 } as const;
+interface Search extends FillOptions, Candidate {
+  readonly said: Said;
+}
+
+const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2, unlisted: 1 } as const;
+const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
+const LIGHT_VERB = /^(give|do|perform|run|force)$/;
+const nounIndexes = new WeakMap<readonly CompiledFrame[], ReadonlyMap<string, readonly (readonly [string, ReadonlySet<string>])[]>>();
 const indexes = new WeakMap<readonly string[], ReadonlyMap<string, readonly string[]>>();
 
 export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon, now: number): Said {
   const words = utterance.words.filter(({ text }) => !ARTICLE.test(text));
+  const afterCommas = new Set(utterance.words.filter((_, at) => utterance.words[at - 1]?.text === ',').map(({ start }) => start));
   const stems = words.map(({ text }) => stemOf(text));
   const grams = words.map(({ start }, at) =>
     words.slice(at, at + LIMITS.phraseWordsMax).map(({ end }, extra): Gram => {
       const next = at + extra + 1;
-      return { text: textOf(words.slice(at, next)), key: stems.slice(at, next).join(' '), typed: sentence.slice(start, end), start, next };
+      return {
+        text: textOf(words.slice(at, next)),
+        key: stems.slice(at, next).join(' '),
+        typed: sentence.slice(start, end),
+        start,
+        next,
+        followsComma: afterCommas.has(start),
+      };
     }),
   );
-  return { sentence, utterance, lexicon, now, grams, keys: grams.flat().map(({ key }) => key) };
+  return { sentence, utterance, lexicon, now, grams, keys: new Set(grams.flat().map(({ key }) => key)) };
+}
+
+/** A frame whose verb and nouns are in the sentence. */
+export interface Candidate {
+  readonly compiled: CompiledFrame;
+  /** The position of the verb's second part: "roll web back", "give web a restart". */
+  readonly secondPart: number | undefined;
+}
+
+/** The noun lists that have a word of the sentence. */
+function listsSaid(frames: readonly CompiledFrame[], { keys }: Said): ReadonlySet<ReadonlySet<string>> {
+  const pairs = (): readonly (readonly [string, ReadonlySet<string>])[] =>
+    frames.flatMap(({ nouns }) => nouns.flatMap((list) => [...list].map((key) => [key, list] as const)));
+  const index = nounIndexes.get(frames) ?? Map.groupBy(pairs(), ([key]) => key);
+  nounIndexes.set(frames, index);
+  return new Set([...keys].flatMap((key) => index.get(key)?.map(([, list]) => list) ?? []));
+}
+
+export function candidatesOf(frames: readonly CompiledFrame[], said: Said): readonly Candidate[] {
+  const { isWish, allowsGerund } = said.utterance;
+  const saidLists = listsSaid(frames, said);
+  const maySplit = said.grams.some(([gram], at) => (at === 0 ? LIGHT_VERB : PARTICLE).test(gram?.text ?? ''));
+  const leading = said.grams.slice(0, 2).flat();
+  return frames.flatMap((compiled) => {
+    const { nouns, verbs } = compiled;
+    if (!nouns.every((list) => saidLists.has(list))) return [];
+    const hasVerb = verbs.size === 0 || isWish || allowsGerund || leading.some(({ text }) => verbs.has(text));
+    return [...(hasVerb ? [undefined] : []), ...(maySplit ? secondPartsOf(verbs, said) : [])].map((secondPart) => ({ compiled, secondPart }));
+  });
+}
+
+function secondPartsOf(verbs: ReadonlySet<string>, { grams, utterance }: Said): readonly number[] {
+  const wordAt = (at: number): string => grams[at]?.[0]?.text ?? '';
+  const first = wordAt(0);
+  if (verbs.size === 0 || first !== utterance.words[0]?.text) return [];
+  return [...grams.keys()].slice(1).filter((at) => {
+    const word = wordAt(at);
+    // In "turn debug on nas", "on" belongs to the node.
+    if (PARTICLE.test(word)) return verbs.has(`${first} ${word}`) && (word !== 'on' || /^(|on|for|again|now)$/.test(wordAt(at + 1)));
+    // "Give an update on wiki" is a question.
+    return LIGHT_VERB.test(first) && verbs.has(word) && `${first} ${word}` !== 'give update';
+  });
 }
 
 /** The best assignment that leaves no word over. */
-export function fillFrame(compiled: CompiledFrame, said: Said, options: FillOptions): Filling | undefined {
+export function fillFrame(search: Search): Filling | undefined {
+  const { compiled, said, allowsMissingSlots } = search;
   const { nouns, slots, verbs } = compiled;
-  const { isWish, allowsGerund } = said.utterance;
-  if (verbs.size > 0 && !isWish && !allowsGerund && !said.grams.slice(0, 2).some((grams) => grams.some(({ text }) => verbs.has(text)))) return undefined;
-  if (!nouns.every((list) => said.keys.some((key) => list.has(key)))) return undefined;
   const nounBits = (2 ** nouns.length - 1) << 1;
   const slotBit = (slot: CompiledSlot): number => 2 ** (1 + nouns.length + slots.indexOf(slot));
-  const required = slots.filter(({ isRequired }) => isRequired === true && options.allowsMissingSlots !== true);
-  const wanted = required.reduce(
-    (bits, slot) => bits | slotBit(slot),
-    nounBits | (verbs.size > 0 && !(isWish && verbs.has('want') && /^\d/.test(said.keys[0] ?? '')) ? 1 : 0),
-  );
+  const required = slots.filter(({ isRequired }) => isRequired === true && allowsMissingSlots !== true);
+  // "I want 3 replicas of web" has lost its verb with the courtesy.
+  const isVerbImplied = said.utterance.isWish && verbs.has('want') && /^(\d|one$)/.test(said.grams[0]?.[0]?.text ?? '');
+  const wanted = required.reduce((bits, slot) => bits | slotBit(slot), nounBits | (verbs.size > 0 && !isVerbImplied ? 1 : 0));
+  const moves: (readonly Move[] | undefined)[] = [];
   const best = new Map<number, Filling | undefined>();
   const from = (at: number, have: number): Filling | undefined => {
     if (at === said.grams.length) return (have & wanted) === wanted ? { score: 0, fills: [] } : undefined;
     const state = have * 256 + at;
     if (best.has(state)) return best.get(state);
     let result: Filling | undefined;
-    for (const { next, score, bits, fill } of movesAt(at, compiled, said, options, slotBit)) {
+    for (const { next, score, bits, fill } of (moves[at] ??= movesAt(at, search, slotBit))) {
       const isRepeat = (bits & have) === bits;
-      if (fill !== undefined && isRepeat && !takesSeveral(fill.slot)) continue;
+      if (fill !== undefined && isRepeat && (!takesSeveral(fill.slot) || fill.slot.isSingle === true)) continue;
       // Free text begins after everything else.
       if (fill?.slot.type === 'text' && ((have | bits) & wanted) !== wanted) continue;
       const rest = from(next, have | bits);
@@ -113,22 +172,24 @@ export function takesSeveral({ type }: CompiledSlot): boolean {
   return type === 'nodes' || (typeof type === 'object' && 'choices' in type);
 }
 
-function movesAt(at: number, compiled: CompiledFrame, said: Said, options: FillOptions, slotBit: (slot: CompiledSlot) => number): readonly Move[] {
+function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => number): readonly Move[] {
+  const { compiled, said, secondPart, changes = [] } = search;
   const { verbs, nouns, also, slots } = compiled;
+  if (secondPart !== undefined && (at === 0 || at === secondPart)) return [{ next: at + 1, score: at === 0 ? SCORES.verb : 0, bits: 1 }];
   const fillers = FILLER_KEYS[verbs.size > 0 ? 'order' : 'question'];
   const moves: Move[] = [];
   for (const gram of said.grams[at] ?? []) {
     const { key, next } = gram;
-    const length = next - at;
+    if (secondPart !== undefined && at < secondPart && next > secondPart) break;
+    const isChange = verbs.size === 0 && changes.some((change) => at >= change.at && next <= change.next);
     if (isVerb(gram, at, compiled, said)) moves.push({ next, score: SCORES.verb, bits: 1 });
-    const bits = nouns.reduce((all, list, index) => all | (list.has(key) ? 2 << index : 0), 0);
-    const nounScore = bits === 0 ? 0 : fillers.has(key) ? SCORES.functionNoun : SCORES.noun + length - 1;
+    const bits = isChange ? 0 : nouns.reduce((all, list, index) => all | (list.has(key) ? 2 << index : 0), 0);
+    const nounScore = bits === 0 ? 0 : scoreOfNoun(key);
     if (bits !== 0) moves.push({ next, score: nounScore, bits });
-    const isFiller = FILLER_KEYS.question.has(key);
     const isOwn = also.has(key) || slots.some((slot) => isNameType(slot.type) && slot.words.has(key));
+    const isFree = bits === 0 && !isOwn && !FILLER_KEYS.question.has(key);
     for (const slot of slots) {
-      const isFree = bits === 0 && !isOwn && !isFiller;
-      const found = valueAt(slot, gram, at, isFree, said, options);
+      const found = isChange && !isNameType(slot.type) ? undefined : valueAt(slot, gram, at, isFree && !isChange, said, search);
       // "Warnings" is both the noun of a log search and its level.
       const isBoth = typeof slot.type === 'object' && 'choices' in slot.type;
       if (found !== undefined)
@@ -139,9 +200,16 @@ function movesAt(at: number, compiled: CompiledFrame, said: Said, options: FillO
           fill: { slot, typed: gram.typed, ...found },
         });
     }
-    if (isOwn || fillers.has(key) || slots.some(({ markers }) => markers.has(key))) moves.push({ next, score: 0, bits: 0 });
+    if (!isChange && (isOwn || fillers.has(key) || slots.some(({ markers }) => markers.has(key)))) moves.push({ next, score: 0, bits: 0 });
   }
   return moves;
+}
+
+/** A phrase counts for more than a name and a noun, so "the last backup" is not the workflow "backup". */
+function scoreOfNoun(key: string): number {
+  const words = key.split(' ');
+  const isGeneral = GENERAL_KEYS.has(key) || words.every((word) => GENERAL_KEYS.has(word));
+  return isGeneral ? SCORES.generalNoun : words.length > 1 ? SCORES.phrase : SCORES.noun;
 }
 
 /** The verb of an order comes first, or last after a bare name ("web restart"). A wish may have it in any form: "I need web restarted". */
@@ -151,7 +219,7 @@ function isVerb({ text, key, next }: Gram, at: number, { verbs }: CompiledFrame,
   if ((utterance.isWish && isLast && text.endsWith('ed')) || (utterance.allowsGerund && at === 0)) return [...verbs].some((verb) => keyOf(verb) === key);
   const first = utterance.words[0]?.text ?? '';
   // In "next run of backup", courtesy has removed "next".
-  if (!verbs.has(text) || ARTICLE.test(first) || grams[next]?.[0]?.text === 'of') return false;
+  if (!verbs.has(text) || ARTICLE.test(first) || (next === at + 1 && grams[next]?.[0]?.text === 'of')) return false;
   return at === 0 || (at === 1 && !FILLER_KEYS.question.has(first) && (isLast || /^\d/.test(grams[next]?.[0]?.text ?? '')));
 }
 
@@ -179,12 +247,15 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
     case 'duration':
       // "In 2 hours" says when, not for how long.
       return previous === 'in' || (length === 1 && !/^(for|next)$/.test(previous)) ? undefined : found([durationOf(text)]);
+    case 'moment':
+      return found((gram.moment ??= [momentOf(text, said.now)]), SCORES.slot + length);
     case 'range':
       return found((gram.range ??= [rangeOf(text, said.now)]), SCORES.slot + length);
     case 'text': {
       if (length > 1 || (markers.size > 0 && !isMarked())) return undefined;
       const typed = sentence.slice(gram.start).trim();
-      return { values: [typed], typed, next: grams.length, score: SCORES.unlisted };
+      if (slot.startsWith?.test(typed) === false) return undefined;
+      return { values: [typed], typed, next: grams.length, score: SCORES.unlisted + 1 / (at + 2) };
     }
     case 'word': {
       if (length > 1 || !isMarked()) return undefined;
@@ -200,6 +271,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
   if (list === undefined && guessesNames === true) return length <= 4 && !FILLER_KEYS.question.has(key) ? found([], SCORES.name) : undefined;
   const listed = list?.includes(gram.typed) === true ? [gram.typed] : list === undefined ? undefined : namesFor(gram, type, list);
   if (listed !== undefined) return { values: listed, next, score: SCORES.name + length - 1, isListed: true };
+  // "nginx:1.27" is two words to the tokenizer.
+  if (length > 1 && /^\w\S*:\S+$/.test(gram.typed) && type.unlisted?.test(gram.typed) === true) return found([gram.typed], SCORES.unlisted);
   const isUnlisted =
     length === 1 && isFree && (type.unlisted?.test(text) === true || (isMarked() && !/\w\ws$/.test(previous) && lexicon.get(text) === undefined));
   return isUnlisted ? wordAt(gram, at, said) : undefined;
@@ -207,6 +280,7 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
 
 /** As it was typed: "30s" is two words to the tokenizer. */
 function wordAt({ text, typed, start }: Gram, at: number, { grams }: Said): Found | undefined {
+  if (/^-\D/.test(text)) return undefined;
   if (NOT_A_VALUE.test(text) && !(text === 'on' && at === grams.length - 1)) return undefined;
   const value = /^\d+$/.test(text) && !/\d/.test(typed) ? text : text === 'one' ? '1' : typed;
   return { values: [value], next: grams.findLastIndex(([one]) => one?.start === start) + 1, score: SCORES.unlisted };

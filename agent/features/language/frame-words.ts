@@ -1,6 +1,6 @@
 /** A frame's word lists as look-up tables, and the function words that every frame accepts. Pure. */
 import { phrases } from '#agent/features/queries/declarations/question.ts';
-import type { AnyFrame, FrameSlot, NameType } from '#agent/platform/vocabulary.ts';
+import { type AnyFrame, type FrameSlot, type NameType, STATE_WORDS } from '#agent/platform/vocabulary.ts';
 
 /** The names of the types that have been loaded. */
 export type Names = ReadonlyMap<NameType, readonly string[]>;
@@ -28,13 +28,19 @@ const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with
   being, was, were, do, does, did, has, have, had, having, got, get, me, us, i, we, you, your, can, could, would, may, want, need, like, know, see, show, list, tell, give, find,
   display, view, look, take look, have look, let, pull up, bring up, check, read, report, fetch, grab, make sure, remind, which, what, who, where, how, how many, how much,
   if, whether, any, anything, anyone, anybody, something, someone, somebody, all, every, each, everything, everywhere, anywhere, one, ones, some, node, machine, mesh, cluster,
-  robonet, so, just, still, currently, current, now, right now, at moment, at present, already, again, yet, really, actually, exactly, quick, so far, at all, exist, over, out there`;
-const ORDER_FILLERS = 'of, on, for, to, in, now, right now, right away, straight away, immediately, asap';
+  robonet, so, just, still, currently, current, now, right now, at moment, at present, already, again, yet, really, actually, exactly, quick, so far, at all, exist, over, out there,
+  box, host, computer, board, device, homelab, which pi, what pi, any pi, which server, what server, each one, every one, everyone, everybody, whole, entire, overall, both, also, too, then, very, quite,
+  pretty, even, own, called, seem, appear, wonder, wondering, curious, idea, remember, able, will, into, within, inside, among, regarding, anymore, these days, nowadays, presently, in total, altogether,
+  number of, count, brief, short, full list, complete list, print out, dump, enumerate, browse, review, find out, figure out, go through, rundown, overview, summary, breakdown, info, information, detail`;
+const ORDER_FILLERS = 'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap';
+
+export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
 
 /** The same for "fails", "failed" and "failing". */
 export function stemOf(word: string): string {
   if (word.length <= 3 || /^(news|goes|does|used|using)$/.test(word)) return word;
   const singular = word.replace(/ie[sd]$/, 'y').replace(/(?<![sui])s$/, '');
+  if (singular.length <= 3) return singular;
   return singular
     .replace(/(?<=...)(?:ing|ed)$/, '')
     .replace(/(?<=...)e$/, '')
@@ -53,6 +59,9 @@ const keysOf = (list = ''): ReadonlySet<string> => new Set(phrases(list).map(key
 
 /** Not stemmed in orders, where "ons" is no "on". */
 export const FILLER_KEYS = { question: keysOf(QUESTION_FILLERS), order: keysOf(ORDER_FILLERS) } as const;
+
+/** Nouns that fit most things, and so say little about which frame is meant. */
+export const GENERAL_KEYS: ReadonlySet<string> = new Set([...FILLER_KEYS.question, ...keysOf(`${STATE_WORDS}, when, last, latest`)]);
 
 export function isNameType(type: FrameSlot['type'] | true | undefined): type is NameType {
   return typeof type === 'object' && 'list' in type;

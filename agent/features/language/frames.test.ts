@@ -7,6 +7,7 @@ import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpus, corpusLexicon } from '#test/kit/sentences.ts';
+import { parseCommandLine } from './do-command-line.ts';
 import { faultOf, interpret } from './planner.ts';
 import { readSentence } from './read-sentence.ts';
 import { changesSomething, planId } from './reading.ts';
@@ -17,7 +18,7 @@ const rows = readFileSync(join(import.meta.dirname, '../../../test/vectors/sente
   .filter((line) => /^[^#].* => /.test(line))
   .map((line) => line.split(' => '));
 const methods = Object.assign({}, ...(await Promise.all(features.map(contractOf))).map(({ api }) => api));
-const single = rows.filter(([sentence, meaning]) => !sentence.includes(' | ') && !/^(none|query|act)/.test(meaning)).map(([sentence]) => sentence);
+const single = rows.filter(([sentence, meaning]) => !sentence.includes(' | ') && !/^(none|query|act|forge.ask)/.test(meaning)).map(([sentence]) => sentence);
 
 test('sentences reach their methods with valid input', async () => {
   const wrong = [];
@@ -27,7 +28,9 @@ test('sentences reach their methods with valid input', async () => {
     const kind = step === undefined ? 'none' : (step.method ?? (changesSomething(reading) ? 'act' : 'query'));
     const text = step === undefined ? faultOf(reading).message : JSON.stringify(reading.graph);
     const [expected, ...words] = meaning.split(' ');
-    const isValid = methods[step?.method]?.input.safeParse(step.input).success ?? true;
+    const { command } = reading.intent ?? {};
+    if (command !== undefined) await parseCommandLine(features, command);
+    const isValid = command !== undefined || (methods[step?.method]?.input.safeParse(step.input).success ?? true);
     if (kind !== expected || !isValid || !words.every((word) => text.includes(word))) wrong.push(`${said} => ${kind} ${text}`);
   }
   expect(wrong).toEqual([]);

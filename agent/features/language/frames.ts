@@ -1,44 +1,83 @@
 /** Chooses among the frames that features declare (agent/platform/vocabulary.ts), and makes the plan. Pure. */
 import { phrases } from '#agent/features/queries/declarations/question.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
-import { type Fill, fillFrame, type Filling, type FillOptions, type Said, takesSeveral } from './fill-frame.ts';
-import { type CompiledFrame, type CompiledSlot, FILLER_KEYS, isNameType, keyOf, type Names } from './frame-words.ts';
+import { type Candidate, candidatesOf, type Fill, fillFrame, type Filling, type FillOptions, type Said, takesSeveral } from './fill-frame.ts';
+import { type CompiledFrame, type CompiledSlot, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { rejectQuestion } from './mood.ts';
 import { ask, type PlanReading } from './reading.ts';
 import { parseTemplate, type Template } from './template.ts';
 import { durationOf, rangeOf } from './time-range.ts';
+import { textOf } from './tokenize.ts';
 
 export interface Match extends Filling {
   readonly compiled: CompiledFrame;
 }
 
-const MISSING: Readonly<Record<string, string>> = { node: 'which node?', number: 'how many?', duration: 'for how long?', range: 'when?' };
+const MISSING: Readonly<Record<string, string>> = {
+  node: 'which node?',
+  number: 'how many?',
+  duration: 'for how long?',
+  range: 'when?',
+  moment: 'to which time?',
+};
+const PROHIBITION = /^(do not|never|no need|not |no more|(i|we) (do|did) not|what (if|would|happens if|will happen if) )/;
+/** Verbs of orders that can also ask for something. */
+const ALSO_ASKS = /^(open|search|scan|inspect|verify|validate|go|use|hold)$/;
+/** A sentence is matched several times, with more names each time, and always against the same frames. */
+const prepared = new WeakMap<Said, { readonly candidates: readonly Candidate[]; readonly changes: ReturnType<typeof changesIn> }>();
+/** Nouns of questions that are also verbs of change. */
+const OTHER_VERBS =
+  /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence)$/;
 const verbSets = new WeakMap<readonly CompiledFrame[], ReadonlySet<string>>();
 
 /** The frames that account for every word, best first. */
 export function matchesOf(said: Said, frames: readonly CompiledFrame[], options: FillOptions): readonly Match[] {
-  const isAboutChange = mentionsChange(said, frames);
-  return frames
-    .flatMap((compiled) => {
-      const filling = isAboutChange && compiled.verbs.size === 0 ? undefined : fillFrame(compiled, said, options);
+  const known = prepared.get(said) ?? {
+    candidates: PROHIBITION.test(textOf(said.utterance.words)) ? [] : candidatesOf(frames, said),
+    changes: changesIn(said, frames),
+  };
+  prepared.set(said, known);
+  const { names, guessesNames = false, allowsMissingSlots = false } = options;
+  return known.candidates
+    .flatMap(({ compiled, secondPart }) => {
+      const filling = fillFrame({ names, guessesNames, allowsMissingSlots, changes: known.changes, compiled, secondPart, said });
       return filling === undefined ? [] : [{ ...filling, compiled }];
     })
     .sort((a, b) => b.score - a.score);
 }
 
-/** "Stop web", "don't stop web" and "can I stop web?" do not ask whether web has stopped. */
-function mentionsChange({ grams, lexicon }: Said, frames: readonly CompiledFrame[]): boolean {
-  const verbs = verbSets.get(frames) ?? new Set(frames.flatMap((frame) => [...frame.verbs]).filter((verb) => !FILLER_KEYS.question.has(keyOf(verb))));
+/** "Stop web", "can I stop web?" and "I have stopped web" do not ask whether web has stopped. */
+function changesIn({ grams, lexicon, utterance }: Said, frames: readonly CompiledFrame[]): NonNullable<FillOptions['changes']> {
+  const verbs =
+    verbSets.get(frames) ??
+    new Set(frames.flatMap((frame) => [...frame.verbs]).filter((verb) => !FILLER_KEYS.question.has(keyOf(verb)) && !ALSO_ASKS.test(verb)));
   verbSets.set(frames, verbs);
   const words = grams.map(([first]) => first?.text ?? '');
-  return grams.some((here, at) => {
-    const tag = lexicon.get(words[at] ?? '');
-    if (!here.some(({ text }) => verbs.has(text)) && !(tag?.kind === 'change' && tag.word === words[at])) return false;
-    if (at === 0) return !/^(status|history|count|log|logs|list|state|doctor|diagnostics|sure)$/.test(words[1] ?? '');
-    return (
-      /^(i|we|you|to|not|never|and|then)$/.test(words[at - 1] ?? '') && !words.slice(0, at).some((word) => /^(did|does|why|when|failed|due|safe)$/.test(word))
-    );
+  return grams.flatMap((here, at) => {
+    const [word = '', before] = [words[at], words.slice(0, at).join(' ')];
+    const tag = lexicon.get(word);
+    const isReport =
+      /^(\w+ )?(i|we)( already| just| have| had)*$/.test(before) &&
+      !/^(have|had|did|do|when|what|am|are) /.test(before) &&
+      word.endsWith('ed') &&
+      (tag?.kind === 'change' || verbs.has(stemOf(word)) || verbs.has(word.slice(0, -1)));
+    if (/^log(ged|ging)?$/.test(word) && /^(in|on|out)$/.test(words[at + 1] ?? '') && /^(who|is|anyone|anybody|someone)$/.test(words[at - 1] ?? ''))
+      return [{ at, next: at + 1 }];
+    // "Quarantine the laptop" is an order, although no frame has that verb.
+    const hasObject = /^(the|my|our|a|an)$/.test(utterance.words[1]?.text ?? '') || lexicon.isName(words[1] ?? '');
+    const isImperative = at === 0 && hasObject && OTHER_VERBS.test(word);
+    const next =
+      here.findLast(({ text }) => verbs.has(text))?.next ?? (isReport || isImperative || (tag?.kind === 'change' && tag.word === word) ? at + 1 : undefined);
+    if (next === undefined) return [];
+    const isVerb =
+      at === 0
+        ? !/^\w+ (status|history|count|logs?|list|state|doctor|diagnostics|sure|of)$|^(store|queue)( \w+)?$/.test(words.slice(0, 2).join(' '))
+        : isReport ||
+          here[0]?.followsComma === true ||
+          /^(it|them)$/.test(words[next] ?? '') ||
+          (/\b(i|we|you|to|not|never|and|then)$/.test(before) && !/\b(did|does|why|when|failed|due|safe)\b/.test(before));
+    return isVerb ? [{ at, next }] : [];
   });
 }
 
@@ -47,26 +86,31 @@ export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guesse
   const names: Names = new Map();
   const plain = matchesOf(said, frames, { names });
   const guessed = guessesNames ? matchesOf(said, frames, { names, guessesNames, allowsMissingSlots: plain.length === 0 }) : [];
+  // A word that only looks like a file's name may be a key.
+  const sure = plain.filter(({ fills }) => !fills.some(({ slot }) => isNameType(slot.type)));
   const typesOf = ({ compiled }: Match): readonly NameType[] => compiled.slots.map(({ type }) => type).filter(isNameType);
   return [
     ...new Set([
       ...plain.flatMap(({ compiled, fills }) => [compiled.frame.precedes, ...fills.map(({ slot }) => slot.type)].filter(isNameType)),
       ...guessed.flatMap((match) =>
-        typesOf(match).filter(
-          (type) => plain.length === 0 || type.takesPrecedence === true || plain.some((one) => one.compiled.topic === match.compiled.topic),
-        ),
+        typesOf(match).filter((type) => sure.length === 0 || type.takesPrecedence === true || plain.some((one) => one.compiled.topic === match.compiled.topic)),
       ),
     ]),
   ];
 }
 
-/** Whether the frame knows better than a query of the machines: it has a name of this mesh or a time range, or says so. */
-export function isSpecific({ compiled, fills }: Match, names: Names, queryHasTime: boolean): boolean {
+/** Whether the frame knows better than a query of the machines: it has a name of this mesh, a time range or a noun that the query skips, or says so. */
+export function isSpecific({ compiled, fills }: Match, { grams, keys, lexicon }: Said, names: Names, queryHasTime: boolean): boolean {
   const { precedes } = compiled.frame;
+  // "Is nas okay today?"
+  const isPresent = keys.has('is') || keys.has('are');
+  const isSkipped = ({ key, text }: { key: string; text: string }): boolean =>
+    !GENERAL_KEYS.has(key) && compiled.nouns[0]?.has(key) === true && lexicon.get(text)?.kind === 'filler';
   return (
     precedes === true ||
+    grams.flat().some(isSkipped) ||
     (precedes !== undefined && (names.get(precedes)?.length ?? 0) > 0 && fills.length === 0) ||
-    fills.some(({ slot, isListed }) => isListed === true || (slot.type === 'range' && !queryHasTime))
+    fills.some(({ slot, isListed, typed }) => isListed === true || (slot.type === 'range' && !queryHasTime && !(isPresent && /^today$/i.test(typed))))
   );
 }
 
@@ -78,7 +122,10 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
   const [best, ...others] = matches.filter((match) => !isAsked(match));
   if (best === undefined) return matches.length === 0 ? undefined : rejectQuestion(said.grams[0]?.[0]?.text ?? '');
   // Of one feature's questions, the first declared is the most general.
-  const rivals = others.filter((other) => other.score === best.score && (isOrder(other) || other.compiled.topic !== best.compiled.topic));
+  const meaningOf = ({ compiled, fills }: Match): string => JSON.stringify([compiled.frame.method, compiled.frame.commands, fills.map(({ values }) => values)]);
+  const rivals = others.filter(
+    (other) => other.score === best.score && meaningOf(other) !== meaningOf(best) && (isOrder(other) || other.compiled.topic !== best.compiled.topic),
+  );
   if (rivals.length > 0) offer('this can mean several things.', said, ...[best, ...rivals].map(({ compiled, fills }) => wordingOf(compiled, fills)));
   const { compiled, fills } = best;
   const unclear = fills.find(({ slot, values }) => values.length > 1 && !takesSeveral(slot));
@@ -92,12 +139,18 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
   const slots = Object.fromEntries(compiled.slots.map((slot) => [slot.name, valueOf(slot, fills, said.now)]));
   const phrase = wordingOf(compiled, fills);
   const call = { kind: 'call', method: frame.method } as const;
-  const hasRange = compiled.slots.some(({ type, name }) => type === 'range' && slots[name] !== undefined);
+  const hasRange = compiled.slots.some(({ type, name }) => (type === 'range' || type === 'moment') && slots[name] !== undefined);
   return {
     kind: 'graph',
     graph: [{ ...call, input: frame.input(slots, said.now) }],
     ...(hasRange && { timeless: [{ ...call, input: [phrase, ...fills.map(({ typed }) => typed)] }] }),
-    intent: { phrase, isReadOnly: !isOrder(best), isStream: frame.isStream === true, answer: (output, context) => frame.answer(output, slots, context) },
+    intent: {
+      phrase,
+      isReadOnly: !isOrder(best),
+      isStream: frame.isStream === true,
+      command: frame.command?.(slots),
+      answer: (output, context) => frame.answer(output, slots, context),
+    },
   };
 }
 
@@ -105,18 +158,40 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
 export function askForSlot(said: Said, frames: readonly CompiledFrame[], names: Names): void {
   if (said.grams.length < 2) return;
   const [match] = matchesOf(said, frames, { names, allowsMissingSlots: true });
-  if (match === undefined) return;
+  if (match === undefined) return askAboutName(said, frames, names);
   const { compiled, fills } = match;
   const slot = compiled.slots.find((one) => one.isRequired === true && !fills.some((fill) => fill.slot === one));
   const { type } = slot ?? {};
-  const isNamed = isNameType(type) && said.keys.some((key) => slot?.words.has(key));
-  if (slot === undefined || type === undefined || (!isNamed && (compiled.verbs.size === 0 || fills.length + compiled.nouns.length === 0))) return;
+  const isNamed = isNameType(type) && [...said.keys].some((key) => slot?.words.has(key));
+  const hasOwnNoun = [...said.keys].some((key) => !GENERAL_KEYS.has(key) && compiled.nouns[0]?.has(key) === true && compiled.nouns[0].size <= 3);
+  const isStarted = compiled.verbs.size === 0 ? hasOwnNoun && isNameType(type) : fills.length + compiled.nouns.length > 0;
+  if (slot === undefined || type === undefined || !(isNamed || isStarted)) return;
   const values = isNameType(type) ? (names.get(type) ?? []) : type === 'node' ? said.lexicon.names : [];
   const question = isNameType(type)
     ? `which ${phrases(type.nouns)[0] ?? ''}?${names.get(type)?.length === 0 ? ' The mesh has none.' : ''}`
     : (MISSING[typeof type === 'string' ? type : ''] ?? `the ${slot.name} is missing.`);
   const offered = values.length > LIMITS.choicesMax ? [] : values;
   offer(question, said, ...offered.map((value) => wordingOf(compiled, [...fills, { slot, values: [value], typed: value }])));
+}
+
+/** "Restart the blog app", if no app has that name. */
+function askAboutName(said: Said, frames: readonly CompiledFrame[], names: Names): void {
+  const text = ` ${textOf(said.utterance.words)} `;
+  const isBeside = (noun: string, name: string): boolean =>
+    [`${name} ${noun}`, `${noun} ${name}`, `${noun} called ${name}`].some((pair) => text.includes(` ${pair} `));
+  for (const { compiled, fills } of matchesOf(said, frames, { names: new Map(), guessesNames: true })) {
+    const guess = fills.find(({ values, typed }) => values.length === 0 && !typed.includes(' ') && said.lexicon.get(typed.toLowerCase()) === undefined);
+    const type = guess?.slot.type;
+    const known = isNameType(type) ? names.get(type) : undefined;
+    const noun = isNameType(type) ? phrases(type.nouns).find((one) => isBeside(one, guess?.typed.toLowerCase() ?? '')) : undefined;
+    if (guess === undefined || known === undefined || noun === undefined) continue;
+    const offered = known.length > LIMITS.choicesMax ? [] : known;
+    offer(
+      `no ${noun} is called "${guess.typed}".`,
+      said,
+      ...offered.map((value) => wordingOf(compiled, fills.with(fills.indexOf(guess), { ...guess, values: [value] }))),
+    );
+  }
 }
 
 function offer(question: string, { sentence }: Said, ...sentences: readonly string[]): never {

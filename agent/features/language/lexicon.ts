@@ -108,9 +108,10 @@ export class Lexicon {
     return named(this.verbs.questions, name);
   }
 
-  /** Every word of the built-in phrases, or of this mesh's own. */
-  words(source: 'built-in' | 'mesh'): readonly string[] {
-    return [...(source === 'mesh' ? this.#mesh : this.#base).keys()].flatMap((phrase) => phrase.split(' '));
+  /** Every word of the built-in phrases, of those that make a question, or of this mesh's own. */
+  words(source: 'built-in' | 'questions' | 'mesh'): readonly string[] {
+    const entries = [...(source === 'mesh' ? this.#mesh : this.#base)];
+    return entries.flatMap(([phrase, { kind }]) => (source === 'questions' && /^(filler|unit|service|need)$/.test(kind) ? [] : phrase.split(' ')));
   }
 
   /** Cuts words into the longest known phrases. Fillers at the end are returned in `trailing`. */
@@ -167,12 +168,20 @@ export class Lexicon {
     const names = this.names.filter((name) => pis.includes(name) || partsOf(name).some((part) => PI.test(part)));
     if (names.length === 0) return;
     this.#add({ kind: 'name', names }, phrases('pis, rpis, raspberry pis, raspberries, raspis, pi nodes, every pi, each pi, any pi, which pi'));
-    this.#add({ kind: names.length === 1 ? 'name' : 'ambiguous', names }, phrases('pi, rpi, raspberry pi, raspi'));
+    this.#add({ kind: names.length === 1 ? 'name' : 'ambiguous', names }, phrases('pi, rpi, raspberry pi, raspberry, raspi'));
     for (const name of names) {
       const place = partsOf(name)
         .filter((part) => !PI.test(part))
         .join(' ');
-      if (place !== '') this.#add({ kind: 'name', names: [name] }, [`${place} pi`, `${place} raspberry pi`, `pi in the ${place}`]);
+      if (place !== '')
+        this.#add({ kind: 'name', names: [name] }, [
+          `${place} pi`,
+          `${place} raspberry pi`,
+          `${place} raspberry`,
+          `pi in the ${place}`,
+          `pi in ${place}`,
+          `raspberry pi in the ${place}`,
+        ]);
     }
   }
 

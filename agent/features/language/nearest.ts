@@ -10,6 +10,12 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   ...{ invite: 'add', bar: 'ban block', prune: 'purge clean', deny: 'reject', store: 'file object folder', node: 'machine pi', update: 'upgrade' },
 };
 
+interface CommandForms {
+  readonly command: string;
+  readonly words: readonly (readonly string[])[];
+}
+
+const commandForms = new WeakMap<readonly string[], readonly CommandForms[]>();
 const commandLists = new WeakMap<readonly Feature[], readonly string[]>();
 
 /** Every command that can be run, such as "service stop". */
@@ -27,20 +33,33 @@ export function commandsOf(features: readonly Feature[]): readonly string[] {
 
 export function nearestCommand(said: Said, frames: readonly CompiledFrame[], names: Names, commands: readonly string[]): string | undefined {
   const grams = said.grams.flat();
-  const keys = new Set(said.keys.filter((key) => !FILLER_KEYS.question.has(key)));
+  const keys = new Set([...said.keys].filter((key) => !FILLER_KEYS.question.has(key)));
   if (grams.some(({ text }) => said.lexicon.isName(text))) keys.add(keyOf('node'));
   for (const [type, list] of names) if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
+  const keyList = [...keys].filter((key) => key.split(' ').length <= 2);
+  const texts = [...new Set(grams.map(({ text }) => text))];
   const ofFrames = frames.map(({ frame, verbs, nouns, slots }) => {
     const lists = [...nouns, ...slots.filter(({ type }) => isNameType(type)).map(({ words }) => words)];
-    const hits = lists.filter((list) => [...keys].some((key) => list.has(key))).length + (grams.some(({ text }) => verbs.has(text)) ? 1 : 0);
+    const hits = lists.filter((list) => keyList.some((key) => list.has(key))).length + (verbs.size > 0 && texts.some((text) => verbs.has(text)) ? 1 : 0);
     return { command: frame.commands[0], score: hits - 0.8 * (lists.length + Math.sign(verbs.size) - hits) };
   });
-  const ofCommands = commands.map((command) => {
-    const words = command.split(' ');
-    const hits = words.filter((word) =>
-      [word, ...(SYNONYMS[word]?.split(' ') ?? [])].some((one) => keys.has(one) || (one.length > 3 && keys.has(stemOf(one)))),
-    ).length;
-    return { command, score: /^(nodes?|run|do|ask|map|top)$/.test(command) ? 0 : 1.1 * hits - 1.1 * (words.length - hits) };
+  const ofCommands = formsOf(commands).map(({ command, words }) => {
+    const hits = words.filter((forms) => forms.some((form) => keys.has(form))).length;
+    return { command, score: 1.1 * hits - 1.1 * (words.length - hits) };
   });
   return [...ofFrames, ...ofCommands].filter(({ score }) => score > 0.3).sort((a, b) => b.score - a.score)[0]?.command;
+}
+
+/** For each word of a command, the keys that stand for it. Commands that are everyday words are left out. */
+function formsOf(commands: readonly string[]): readonly CommandForms[] {
+  const forms =
+    commandForms.get(commands) ??
+    commands
+      .filter((command) => !/^(nodes?|run|do|ask|map|top)$/.test(command))
+      .map((command) => ({
+        command,
+        words: command.split(' ').map((word) => [word, ...(SYNONYMS[word]?.split(' ') ?? [])].flatMap((one) => [one, stemOf(one)])),
+      }));
+  commandForms.set(commands, forms);
+  return forms;
 }

@@ -50,6 +50,9 @@ export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund, 
       if (!isQuestion && state?.text === 'off' && subject.length > 0 && !subject.some(({ text }) => /^(is|are|which|what|who|any\w*)$/.test(text)))
         ask('an order, or a question?', spanOf(clause), `shut down ${textOf(subject)}`, `is ${textOf(subject)} online`);
       if (waiting.length > 0) ask('which nodes?');
+      const link = words.filter(({ start }) => start >= (clauses[at - 1]?.at(-1)?.end ?? 0) && start < (clause[0]?.start ?? 0));
+      if (previous !== undefined && 'acts' in previous && textOf(link) === 'and' && namesOtherNode(clause, previous.selection, lexicon))
+        ask('an order for one node, and then a question about another?', spanOf(link), 'and then');
       if (leadingGuard !== undefined) ask('put the condition at the end of the question.');
       stages.push(questionStage(clause, previous, lexicon));
       continue;
@@ -90,6 +93,10 @@ export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund, 
     [waiting, leadingGuard] = [[], undefined];
   }
   return stages.flatMap((stage) => stepsOfStage(stage, lexicon));
+}
+
+function namesOtherNode(words: readonly Word[], { query }: Selection, lexicon: Lexicon): boolean {
+  return query.on.length > 0 && lexicon.tag(words).tokens.some((token) => token.kind === 'name' && token.names.some((name) => !query.on.includes(name)));
 }
 
 function usedQuestions(selection: Selection): readonly string[] {

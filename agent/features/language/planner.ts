@@ -1,5 +1,4 @@
 /** Reads a sentence with the words of this mesh: its members, its installed queries and its features' vocabularies. Runs in the agent and in the command. */
-import { once } from 'node:events';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
@@ -8,16 +7,16 @@ import { membersOf } from '#agent/platform/peers/selection.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
-import { saidOf } from './fill-frame.ts';
-import { type CompiledFrame, compileFrame, isNameType, type Names } from './frame-words.ts';
+import { type CompiledFrame, compileFrame, isNameType } from './frame-words.ts';
 import { typesNeeded } from './frames.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { loadNames } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
-import { type Declared, mayHideName, readExactly, readSentence, utteranceOf } from './read-sentence.ts';
+import { analyse, type Declared, mayHideName, readSentence } from './read-sentence.ts';
 import type { Reading, Rejection } from './reading.ts';
-import { bound } from './stage.ts';
+import { withoutRemark } from './remark.ts';
 
 export interface Mesh {
   readonly status: StatusAnswer;
@@ -40,30 +39,44 @@ type Vocabularies = Pick<Declared, 'frames' | 'intents'>;
 
 const vocabularies = new WeakMap<readonly Feature[], Promise<Vocabularies>>();
 
-/** Asks only for the names that could change the reading. `previous` is the sentence that this one may correct. */
+/** `previous` is the sentence that this one may correct. */
 export async function interpret(
   sentence: string,
-  { lexicon, now }: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
   features: readonly Feature[],
   api: ApiCaller,
   previous?: string,
 ): Promise<Reading> {
-  const own = readExactly(sentence, lexicon);
-  const utterance = utteranceOf(sentence, lexicon);
-  if (utterance === undefined) return own;
+  const reading = await readWithNames(sentence, mesh, features, api, previous);
+  const request = reading.kind === 'graph' || sentence.length > LIMITS.correctedCharactersMax ? undefined : withoutRemark(sentence);
+  if (request === undefined) return reading;
+  const plain = await readWithNames(request, mesh, features, api, undefined);
+  return plain.kind === 'graph' ? { ...plain, sentence: request } : reading;
+}
+
+/** Asks only for the names that could change the reading. */
+async function readWithNames(
+  sentence: string,
+  { lexicon, now }: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous: string | undefined,
+): Promise<Reading> {
+  const analysis = analyse(sentence, lexicon, now);
+  const { said, own } = analysis;
+  if (said === undefined) return own;
   const { frames, intents: unloaded } = await loadVocabularies(features);
-  const said = saidOf(sentence, utterance, lexicon, now);
   const mayHaveName = own.kind !== 'graph' || mayHideName(sentence, own.graph);
   const types = new Set(typesNeeded(said, frames, mayHaveName));
   if (mayHaveName && own.kind === 'graph') for (const type of nameTypesOf(frames)) if (type.isProgram === true) types.add(type);
-  const earlier = correctionIn(sentence, previous)?.earlier ?? '';
-  const before = earlier === '' ? undefined : utteranceOf(earlier, lexicon);
-  if (before !== undefined) for (const type of typesNeeded(saidOf(earlier, before, lexicon, now), frames, true)) types.add(type);
+  const earlier = correctionIn(sentence, previous)?.earlier;
+  const before = earlier === undefined ? undefined : analyse(earlier, lexicon, now).said;
+  if (before !== undefined) for (const type of typesNeeded(before, frames, true)) types.add(type);
   const [names, intents] = await Promise.all([
-    loadNames([...types], api),
-    Promise.all(unloaded.map(async (intent) => (mayHaveName && needsLists(intent, utterance, sentence, lexicon) ? withLists(intent, api) : intent))),
+    loadNames([...types], api, lexicon),
+    Promise.all(unloaded.map(async (intent) => (mayHaveName && needsLists(intent, said.utterance, sentence, lexicon) ? withLists(intent, api) : intent))),
   ]);
-  const reading = readSentence(sentence, lexicon, { frames, intents, names, now }, previous);
+  const reading = readSentence(sentence, lexicon, { frames, intents, names, now, analysis }, previous);
   return reading.kind === 'graph' ? reading : { ...reading, command: nearestCommand(said, frames, names, commandsOf(features)) };
 }
 
@@ -89,22 +102,6 @@ export function loadVocabularies(features: readonly Feature[]): Promise<Vocabula
 
 export function nameTypesOf(frames: readonly CompiledFrame[]): readonly NameType[] {
   return [...new Set(frames.flatMap(({ slots }) => slots.map(({ type }) => type).filter(isNameType)))];
-}
-
-/** A type that the caller may not read, or that cannot be read now, is left out. */
-export async function loadNames(types: readonly NameType[], api: ApiCaller): Promise<Names> {
-  const entries = types.map(async (type): Promise<readonly (readonly [NameType, readonly string[]])[]> => {
-    // A handler inside the agent may ignore the signal.
-    const signal = AbortSignal.timeout(LIMITS.namesMsMax);
-    try {
-      const names = await Promise.race([type.list(bound(api, { signal })), once(signal, 'abort').then(() => undefined)]);
-      return names === undefined ? [] : [[type, names]];
-    } catch (error) {
-      if (isFault(error) || signal.aborted) return [];
-      throw error;
-    }
-  });
-  return new Map((await Promise.all(entries)).flat());
 }
 
 /** A list that the caller may not read, or that cannot be read now, is empty. */

@@ -2,12 +2,11 @@
 import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { planFault } from '#agent/features/plans/type-check.ts';
 import type { Verbs } from '#agent/features/plans/verbs.ts';
-import { editDistance } from '#core/terminal/suggest.ts';
 import { applyCorrection, correctionIn } from './correction.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
 import { type Said, saidOf } from './fill-frame.ts';
 import { type CompiledFrame, FILLER_KEYS, type Names, stemOf, wordsOfFrame } from './frame-words.ts';
-import { askForSlot, isSpecific, matchesOf, planOfMatches, wordingOf } from './frames.ts';
+import { askForSlot, isSpecific, type Match, matchesOf, planOfMatches, wordingOf } from './frames.ts';
 import { type LoadedIntent, matchIntent } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -21,7 +20,7 @@ import { literalsOf } from './template.ts';
 import { RANGE_WORDS } from './time-range.ts';
 import { NUMBER_WORDS, tokenize, type Word } from './tokenize.ts';
 
-const frameWords = new WeakMap<readonly CompiledFrame[], readonly string[]>();
+const frameWords = new WeakMap<readonly CompiledFrame[], { readonly words: ReadonlySet<string>; readonly stems: ReadonlySet<string> }>();
 const dictionaries = new WeakMap<Verbs, ReadonlySet<string>>();
 
 interface Typo extends Suggestion {
@@ -36,6 +35,8 @@ export interface Declared {
   readonly intents: readonly LoadedIntent[];
   readonly names: Names;
   readonly now: number;
+  /** Saves analysing this sentence again. */
+  readonly analysis?: Analysis;
 }
 
 const NOTHING_DECLARED: Declared = { frames: [], intents: [], names: new Map(), now: 0 };
@@ -48,8 +49,15 @@ export function readSentence(sentence: string, lexicon: Lexicon, declared = NOTH
   const isOwnPlan = exact.kind === 'graph' && (previous === undefined || correction?.earlier !== previous || changesSomething(exact));
   const amended = isOwnPlan || correction === undefined ? undefined : applyCorrection(correction, parse);
   if (amended !== undefined || exact.kind === 'graph') return amended ?? exact;
-  const typos = exact.isNotAnOrder === true ? [] : typosIn(sentence, lexicon, declared);
-  return corrected(sentence, typos, parse) ?? withChoices(exact, sentence, typos, parse);
+  if (exact.isNotAnOrder === true) return withChoices(exact, sentence, [], parse);
+  const { unknown, typos } = spellingOf(sentence, lexicon, declared);
+  return corrected(sentence, typos, parse) ?? withChoices(declared.frames.length === 0 ? exact : blaming(exact, unknown), sentence, typos, parse);
+}
+
+/** A word that only the features know, such as the name of a service, is not why the sentence failed. */
+function blaming(rejection: Rejection, [word]: readonly Word[]): Rejection {
+  if (rejection.kind !== 'unknown' || !rejection.message.endsWith('has no meaning here')) return rejection;
+  return { ...rejection, message: word === undefined ? 'no question or order has all of these words' : `"${word.raw}" has no meaning here` };
 }
 
 /** One edit for each typo, in every combination. */
@@ -90,7 +98,7 @@ function withChoices(rejection: Rejection, sentence: string, typos: readonly Typ
 }
 
 /** Undefined if the sentence cannot be split into words. */
-export function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | undefined {
+function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | undefined {
   try {
     return removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
   } catch (error) {
@@ -126,20 +134,40 @@ export function mayHideName(sentence: string, graph: Graph): boolean {
   return programsIn(graph).length > 0 || (stepOf(graph, 'act')?.action === 'reboot' && /\b(restart|bounce)\b/i.test(sentence));
 }
 
+/** What is known of a sentence before any frame or name. */
+export interface Analysis {
+  readonly sentence: string;
+  /** Undefined if it cannot be split into words. */
+  readonly said: Said | undefined;
+  /** As a query or an action on machines. */
+  readonly own: Reading;
+}
+
+export function analyse(sentence: string, lexicon: Lexicon, now: number): Analysis {
+  let said: Said | undefined;
+  const own = attempt(sentence, (): PlanReading => {
+    const utterance = removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
+    said = saidOf(sentence, utterance, lexicon, now);
+    return { kind: 'graph', graph: checked(parseSentence(utterance, lexicon), lexicon) };
+  });
+  return { sentence, said, own };
+}
+
 export function readExactly(sentence: string, lexicon: Lexicon, declared = NOTHING_DECLARED): Reading {
-  const attempt = (parse: (utterance: Utterance) => PlanReading | undefined): Reading | undefined => {
-    try {
-      return parse(removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName));
-    } catch (error) {
-      if (!(error instanceof ParseError)) throw error;
-      const { kind, message, edits, isNotAnOrder } = error;
-      return { kind, message, isNotAnOrder, choices: edits.map((edit) => applyEdits(sentence, [edit]).trim()) };
-    }
-  };
-  const own = attempt((utterance) => ({ kind: 'graph', graph: checked(parseSentence(utterance, lexicon), lexicon) })) ?? ask('');
-  const { frames, intents, now } = declared;
-  if (frames.length + intents.length === 0) return own;
-  return attempt((utterance) => readDeclared(saidOf(sentence, utterance, lexicon, now), own, declared)) ?? own;
+  const { frames, intents, now, analysis } = declared;
+  const { said, own } = analysis?.sentence === sentence ? analysis : analyse(sentence, lexicon, now);
+  if (said === undefined || frames.length + intents.length === 0) return own;
+  return attempt(sentence, () => readDeclared(said, own, declared)) ?? own;
+}
+
+function attempt<Result>(sentence: string, parse: () => Result): Result | Rejection {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof ParseError)) throw error;
+    const { kind, message, edits, isNotAnOrder } = error;
+    return { kind, message, isNotAnOrder, choices: edits.map((edit) => applyEdits(sentence, [edit]).trim()) };
+  }
 }
 
 /** Undefined if the reading of the machine queries stands. */
@@ -154,7 +182,10 @@ function readDeclared(said: Said, own: Reading, { frames, intents, names }: Decl
   const whole = { start: 0, end: sentence.length };
   const isScheduled = (stepOf(own.graph, 'schedule') ?? stepOf(own.graph, 'wait')) !== undefined;
   const hasTime = stepOf(own.graph, 'scatter')?.questions.includes('logs') === true || conditionsOf(own.graph).some(({ column }) => column === 'uptime');
-  const specific = matches.filter((match) => !isScheduled && isSpecific(match, names, hasTime) && match.compiled.verbs.size > 0 === changesSomething(own));
+  // "Release nas" does not ask for its release.
+  const isOfSameMood = ({ compiled: { verbs, frame } }: Match): boolean =>
+    verbs.size > 0 === changesSomething(own) || (frame.precedes === true && verbs.has(utterance.words[0]?.text ?? ''));
+  const specific = matches.filter((match) => !isScheduled && isSpecific(match, said, names, hasTime) && isOfSameMood(match));
   const [first] = specific;
   const [node] = stepOf(own.graph, 'query')?.on ?? [];
   if (first !== undefined && node !== undefined && stepOf(own.graph, 'act')?.action === 'reboot')
@@ -173,27 +204,37 @@ function checked(graph: Graph, lexicon: Lexicon): Graph {
   return fault === undefined ? graph : ask(fault);
 }
 
-function typosIn(sentence: string, lexicon: Lexicon, { frames, intents, names }: Declared): readonly Typo[] {
+function spellingOf(
+  sentence: string,
+  lexicon: Lexicon,
+  { frames, intents, names }: Declared,
+): { readonly unknown: readonly Word[]; readonly typos: readonly Typo[] } {
   const builtIn = dictionaries.get(lexicon.verbs) ?? dictionaryOf(lexicon);
   dictionaries.set(lexicon.verbs, builtIn);
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
-  const framed = frameWords.get(frames) ?? [...new Set(frames.flatMap(({ frame }) => wordsOfFrame(frame)))];
+  const framed = frameWords.get(frames) ?? wordsOfFrames(frames);
   frameWords.set(frames, framed);
-  const framedSet = new Set(framed);
   const meshWords = new Set([...lexicon.words('mesh'), ...declared]);
-  const own = new Set([...meshWords, ...framed, ...[...names.values()].flat()].filter((word) => !builtIn.has(word)));
-  const dictionary: Dictionary = { has: (word) => builtIn.has(word) || own.has(word), words: () => [...builtIn, ...own] };
-  const isInflected = (text: string): boolean => FILLER_KEYS.question.has(text) || framed.some((word) => word[0] === text[0] && stemOf(word) === stemOf(text));
-  const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(
-    ({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined && !isInflected(text),
-  );
-  return (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
+  const live = new Set([...meshWords, ...[...names.values()].flat()]);
+  const dictionary: Dictionary = {
+    has: (word) => builtIn.has(word) || live.has(word) || framed.words.has(word),
+    words: () => [...builtIn, ...live, ...framed.words],
     // The frames have so many words that two slips would reach one from most other words.
-    const isFar = (one: string): boolean =>
-      framedSet.has(one) && !meshWords.has(one) && (lexicon.get(one)?.kind ?? 'change') === 'change' && editDistance(one, word.text) > 1;
-    const suggestion = suggest(word.text, { ...dictionary, words: () => dictionary.words().filter((one) => !isFar(one)) }, lexicon);
+    allowsTwoSlips: (word) => !framed.words.has(word) || meshWords.has(word) || (lexicon.get(word)?.kind ?? 'change') !== 'change',
+  };
+  const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(
+    ({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined && !FILLER_KEYS.question.has(stemOf(text)) && !framed.stems.has(stemOf(text)),
+  );
+  const typos = (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
+    const suggestion = suggest(word.text, dictionary, lexicon);
     return suggestion === undefined ? [] : [{ word, ...suggestion }];
   });
+  return { unknown: unknown.filter(({ text }) => !/^\d/.test(text)), typos };
+}
+
+function wordsOfFrames(frames: readonly CompiledFrame[]): { readonly words: ReadonlySet<string>; readonly stems: ReadonlySet<string> } {
+  const words = frames.flatMap(({ frame }) => wordsOfFrame(frame));
+  return { words: new Set(words), stems: new Set(words.map(stemOf)) };
 }
 
 function dictionaryOf(lexicon: Lexicon): ReadonlySet<string> {

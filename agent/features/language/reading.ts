@@ -7,7 +7,7 @@ export interface PlanReading {
   readonly graph: Graph;
   /** Typos that were corrected, as typed and as read. */
   readonly corrections?: readonly (readonly [typed: string, read: string])[];
-  /** The sentence that a correction has led to. */
+  /** The sentence that was read instead, after a correction or without a remark. */
   readonly sentence?: string;
   /** What the id is made of, if the graph depends on the present time. */
   readonly timeless?: Graph;
@@ -16,6 +16,8 @@ export interface PlanReading {
     readonly phrase: string;
     readonly isReadOnly: boolean;
     readonly isStream?: boolean;
+    /** The command line that carries it out, without `robonet`. */
+    readonly command?: readonly string[] | undefined;
     answer(output: unknown, context: AnswerContext): Answer | Promise<Answer>;
   };
 }

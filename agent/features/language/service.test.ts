@@ -48,6 +48,14 @@ describe('the sentence API', () => {
     expect(await plan('fetch /etc/motd from shed')).toMatchObject({ kind: 'refusal', reason: 'unsupported' });
   });
 
+  it('starts no unused feature to look for a name', async () => {
+    const { client } = mesh.agents[1]!;
+    const before = await client.call('status.features', {});
+    for (const sentence of ['status of xyzzy', 'restart xyzzy', 'logs of xyzzy', 'set xyzzy to 3']) await client.call('language.plan', { sentence });
+    await client.call('language.grammar', {});
+    expect((await client.call('status.features', {})).filter((name) => !before.includes(name))).toEqual(['language']);
+  });
+
   it('answers with one sentence and rows', async () => {
     expect(await run('how long has shed been up?')).toMatchObject({
       answer: expect.stringMatching(/^shed has been up for \d.*CPU use of \d+ %\.$/),
@@ -107,6 +115,15 @@ describe("a feature's vocabulary", () => {
     expect(await attic().robonet(['do', 'list the workflows'])).toMatchObject({ code: 0, out: expect.stringMatching(/^Saved workflows: \d/) });
     expect((await attic().robonet(['do', '--plan', 'list the workflows'])).out).toMatch(/call +workflows list\n/);
   });
+});
+
+it('a sentence that stands for a command runs it in a terminal, and names it elsewhere', async () => {
+  expect(await plan('create an invitation')).toMatchObject({ kind: 'refusal', message: expect.stringContaining('`robonet invite`') });
+  const count = async () => (await attic().client.call('invitations', {})).length;
+  const before = await count();
+  expect((await attic().robonet(['do', '--json', 'create an invitation'])).code).toBe(77);
+  expect((await attic().robonet(['do', '--json', '--yes', 'create an invitation'])).code).toBe(0);
+  expect(await count()).toBe(before + 1);
 });
 
 it('robonet do --save writes a workflow and runs nothing', async () => {

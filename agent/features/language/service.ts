@@ -6,8 +6,9 @@ import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';
+import { loadNames } from './live-names.ts';
 import { outlookOf, targetsOf } from './outlook.ts';
-import { faultOf, interpret, loadMesh, loadNames, loadVocabularies, type Mesh, messageOf, nameTypesOf, withLists } from './planner.ts';
+import { faultOf, interpret, loadMesh, loadVocabularies, type Mesh, messageOf, nameTypesOf, withLists } from './planner.ts';
 import { changesSomething, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { runPlan } from './run-plan.ts';
 import { speechGrammar } from './speech-grammar.ts';
@@ -20,10 +21,10 @@ export function start(platform: Platform): Service<'language'> {
     const mesh = await loadMesh(apiOf(context), platform.clock.now().wall);
     const reading = await interpret(sentence, mesh, platform.features, apiOf(context), previous);
     const errand = reading.kind === 'graph' ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined) : undefined;
-    return {
-      mesh,
-      reading: errand === undefined ? reading : { kind: 'refused', message: `${errand.action} needs a terminal: use \`robonet do\``, choices: [] },
-    };
+    const command = reading.kind === 'graph' ? reading.intent?.command : undefined;
+    if (errand === undefined && command === undefined) return { mesh, reading };
+    const message = `${errand?.action ?? 'this'} needs a terminal: use \`robonet ${command?.join(' ') ?? 'do'}\``;
+    return { mesh, reading: { kind: 'refused', message, choices: [] } };
   };
   return {
     api: {
@@ -42,9 +43,9 @@ export function start(platform: Platform): Service<'language'> {
       'language.grammar': async (_, context) => {
         const api = apiOf(context);
         const { frames, intents } = await loadVocabularies(platform.features);
-        const [{ lexicon }, names, loaded] = await Promise.all([
-          loadMesh(api, platform.clock.now().wall),
-          loadNames(nameTypesOf(frames), api),
+        const { lexicon } = await loadMesh(api, platform.clock.now().wall);
+        const [names, loaded] = await Promise.all([
+          loadNames(nameTypesOf(frames.filter(({ frame }) => frame.command === undefined)), api, lexicon),
           Promise.all(intents.map((intent) => withLists(intent, api))),
         ]);
         return speechGrammar(lexicon, { frames, names, intents: loaded });

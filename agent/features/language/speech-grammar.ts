@@ -2,7 +2,7 @@
 import { phrases } from '#agent/features/queries/declarations/question.ts';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { SpeechGrammar } from './contract.ts';
-import { type CompiledFrame, type CompiledSlot, isNameType, type Names } from './frame-words.ts';
+import { type CompiledFrame, type CompiledSlot, FUNCTION_WORDS, isNameType, type Names, wordsOfFrame } from './frame-words.ts';
 import { spokenForm } from './intents.ts';
 import { type Lexicon, partsOf } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -14,7 +14,11 @@ const QUESTIONS = [
   '[mesh] status',
   '(is everything|is everyone|are all [the] (nodes|machines)|is the mesh) (okay|all right|fine|healthy|working)',
   '[is] [there] (anything|something) (broken|wrong)',
-  '[are there|do we have] any (problems|issues|errors|warnings) [on {node}]',
+  '[are there|do we have] any (problems|issues|errors|warnings) [on [the] {node}]',
+  'how are things [going]',
+  '(check|how are|how full are) the disks',
+  '(who is|are all the (nodes|machines)) (online|up)',
+  '(give me|run) a (status report|health check)',
   'how (is (everything|the mesh)|are the (nodes|machines)) [doing]',
   '(how is [the] {node} doing|is [the] {node} (up|down|alive|all right|healthy))',
   '(is (anything|any node|anyone)|are any nodes|who is|which (machines|ones) are) (offline|down|hot|busy)',
@@ -27,14 +31,14 @@ const QUESTIONS = [
   '(which node|which machine|who) has the (most|least) free (memory|space)',
   '(are there any updates|(does anything|do any nodes) need updating)',
   '(what is wrong|any problems) [with {node}]',
-  '(how is|check) {node}',
+  '(how is|check) [the] {node}',
   '[show [me] [the]|what is the|check [the]] {topic} [(of|on) ({node}|all nodes)]',
   '{node} ({topic}|okay|{state})',
   '[show] {topic} {node}',
   'how (hot|full|busy) is {node}',
-  'how much (memory|disk space) is (free|left) [on {node}]',
-  'how long has {node} been up',
-  'is {node} ({state}|okay|online)',
+  'how much (memory|disk space) is (free|left) [on [the] {node}]',
+  'how long has [the] {node} been (up|running)',
+  'is [the] {node} ({state}|okay|online)',
   '(which|how many) nodes are [not] {state}',
   '(which|how many) nodes are (online|offline)',
   '(which node is the {superlative}|[show] [the] {superlative} node)',
@@ -45,9 +49,9 @@ const QUESTIONS = [
   '[run a] security scan [on ({node}|all nodes)] [and report anomalies]',
 ];
 const ORDERS = [
-  '[please] (reboot|shut down) ({node}|all nodes [except {node}])',
-  '[please] restart {service} on ({node}|all nodes)',
-  '[please] (update [the packages on]|install updates on) ({node}|all nodes)',
+  '(reboot|restart|shut down|turn off|power off) ([the] {node}|all nodes [except {node}])',
+  'restart {service} on ([the] {node}|all nodes)',
+  '(update [the packages on]|install [the] updates on) ([the] {node}|all nodes)',
   '{node} reboot',
 ];
 
@@ -69,6 +73,7 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
     range: phrases(
       'today, yesterday, last night, overnight, this morning, this week, recently, since yesterday, in the last hour, in the last two hours, in the last week',
     ),
+    moment: phrases('ten minutes ago, one hour ago, two hours ago, yesterday'),
     duration: phrases('five minutes, ten minutes, thirty minutes, one hour, two hours, eight hours, one day'),
   };
   const declared = intents.flatMap(({ intent, isReadOnly, lists: loaded }, at) => {
@@ -82,7 +87,9 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
     });
     return isSpeakable ? [{ template, changes: !isReadOnly }] : [];
   });
-  const spoken = frames.map((compiled) => spokenFrame(compiled, names, lists));
+  const speakable = frames.filter(({ frame }) => frame.command === undefined);
+  const spoken = speakable.map((compiled) => spokenFrame(compiled, names, lists));
+  const words = [...FUNCTION_WORDS, ...speakable.flatMap(({ frame, verbs }) => (verbs.size > 0 ? [] : wordsOfFrame(frame))), ...lexicon.words('questions')];
   return {
     menu: [...new Map(spoken.flatMap(({ item }) => (item === undefined ? [] : [[item.label, item] as const]))).values()],
     templates: [
@@ -92,6 +99,7 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
       ...declared,
     ],
     lists,
+    words: [...new Set(words)].filter((word) => /^([a-z]{2,20}|[ai])$/.test(word)),
   };
 }
 

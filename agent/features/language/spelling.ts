@@ -4,7 +4,9 @@ import type { Lexicon } from './lexicon.ts';
 
 export interface Dictionary {
   has(word: string): boolean;
+  /** May have repetitions. */
   words(): readonly string[];
+  allowsTwoSlips(word: string): boolean;
 }
 
 export interface Suggestion {
@@ -24,16 +26,18 @@ export function suggest(typed: string, dictionary: Dictionary, lexicon: Lexicon)
   const parts = typed.split('-');
   if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part))) return { words: [parts.join(' ')], likely: [parts.join(' ')] };
   const limit = typed.length >= 7 ? 2 : 1;
+  const nameWords = new Set(lexicon.words('mesh').filter(lexicon.isName));
   const near: { readonly word: string; readonly cost: number }[] = [];
   for (const word of dictionary.words()) {
     if (
       Math.abs(word.length - typed.length) > limit ||
       word.length < 3 ||
-      (word[0] !== typed[0] && word[0] !== typed[1] && word[1] !== typed[0] && !lexicon.isName(word))
+      (word[0] !== typed[0] && word[0] !== typed[1] && word[1] !== typed[0] && !nameWords.has(word)) ||
+      near.some((known) => known.word === word)
     )
       continue;
     const distance = editDistance(typed, word);
-    if (distance <= limit)
+    if (distance <= (distance > 1 && !dictionary.allowsTwoSlips(word) ? 1 : limit))
       near.push({ word, cost: distance + (isReordering(typed, word) ? 0 : word.length === typed.length ? 0.4 : word.length > typed.length ? 0.1 : 0.2) });
   }
   near.sort((a, b) => a.cost - b.cost);

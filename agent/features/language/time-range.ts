@@ -14,11 +14,23 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   ...{ 'while i was sleeping': 'last night', 'earlier today': 'today', 'so far today': 'today', 'today so far': 'today', 'all day': 'today' },
   ...{ tonight: 'last 12 hours', earlier: 'last 24 hours', recently: 'last 24 hours', lately: 'last 7 days', 'just now': 'last 15 minutes' },
   ...{ 'while i was away': 'last 30 days', 'while i was gone': 'last 30 days', 'while i was out': 'last 24 hours', 'all night': 'last night' },
+  ...{ 'while i was on holiday': 'last 30 days', 'while i was on vacation': 'last 30 days', 'since i left': 'last 30 days', 'all week': 'this week' },
+  ...{ 'last fortnight': 'last 14 days', 'past fortnight': 'last 14 days', 'this past week': 'last 7 days', 'earlier this week': 'this week' },
+  ...{
+    'earlier this morning': 'this morning',
+    'early this morning': 'this morning',
+    'past weekend': 'weekend',
+    'at weekend': 'weekend',
+    'at night': 'last night',
+  },
 };
 const DAY_PHRASE = new RegExp(`^(?:last )?(today|this(?= )|yesterday|${WEEKDAYS.join('|')})(?: (morning|afternoon|evening|night))?$`);
 const CLOCK = /^(?:(.+?) )??(?:at about |at around |at |around |about )?(?:(noon|midnight)|(\d\d?)(?::(\d\d)|(?= [ap]m))(?: ([ap]m))?)(?: (?:on )?(.+))?$/;
 
-const HAS_TIME = /\d|day|night|morning|noon|evening|week|month|year|hour|min|sec|while|earlier|recently|lately|just now/;
+const MONTHS = 'january february march april may june july august september october november december'.split(' ');
+const DATE = /^(?:(\d\d?)(?:st|nd|rd|th)? (?:of )?([a-z]{3,9})|([a-z]{3,9}) (\d\d?)(?:st|nd|rd|th)?)$/;
+
+const HAS_TIME = /\d|day|night|morning|noon|evening|week|month|year|hour|min|sec|while|earlier|recently|lately|just now|left/;
 
 export const RANGE_WORDS: readonly string[] = [...Object.keys(SYNONYMS), 'yesterday since ago past previous during weekend within'].flatMap((text) =>
   text.split(' '),
@@ -35,6 +47,8 @@ export function durationOf(text: string): number | undefined {
 /** The range that these words, without articles, name as a whole. */
 export function rangeOf(words: string, now: number): TimeRange | undefined {
   if (!HAS_TIME.test(words)) return undefined;
+  const away = /^while i was (?:away|gone|out|asleep) (.+)$/.exec(words)?.[1];
+  if (away !== undefined) return rangeOf(away, now);
   const [, preposition, rest = ''] = /^(?:(in|over|during|for|within|from|on|since|through|throughout) )?(.*)$/.exec(words) ?? [];
   const text = SYNONYMS[words] ?? SYNONYMS[rest] ?? rest;
   const [, last, length = ''] = /^(last |past |previous )?(.+)$/.exec(text) ?? [];
@@ -48,6 +62,18 @@ export function rangeOf(words: string, now: number): TimeRange | undefined {
   if (from === to) return { from: from - HOUR / 2, to: to + HOUR / 2, text: `around ${momentWords(from)}` };
   const isNamed = /^(today|yesterday|this |last night)/.test(text);
   return { from, to: to >= now ? undefined : to, text: isNamed ? text : `from ${momentWords(from)} to ${momentWords(Math.min(to, now))}` };
+}
+
+/** The one past time that these words name: "2 hours ago", "by 30 minutes", "at 3 pm". A day stands for the present time on that day. */
+export function momentOf(words: string, now: number): number | undefined {
+  if (!HAS_TIME.test(words)) return undefined;
+  const length = /^(?:by (.+)|(.+) ago)$/.exec(words)?.slice(1).join('');
+  const ago = length === undefined ? undefined : durationOf(length);
+  if (ago !== undefined) return now - ago;
+  const [from, to = 0] = spanOf(words === 'last week' ? 'week ago' : words, now) ?? [];
+  if (from === undefined || (to >= now && to - from > DAY / 2) || from > now) return undefined;
+  const sinceMidnight = now - new Date(now).setHours(0, 0, 0, 0);
+  return Math.abs(to - from - DAY) <= HOUR ? from + sinceMidnight : from;
 }
 
 function spanOf(text: string, now: number): Span | undefined {
@@ -66,6 +92,13 @@ function spanOf(text: string, now: number): Span | undefined {
   const [, day, name] = DAY_PHRASE.exec(text) ?? [];
   if (day === 'today' || day === 'this' || day === 'yesterday') return part(day === 'yesterday' ? 1 : 0, name);
   if (day !== undefined) return part(backTo('sunmontuewedthufrisat'.indexOf(day.slice(0, 3)) / 3) || 7, name);
+  const [, dayFirst, monthLast, monthFirst, dayLast] = DATE.exec(text) ?? [];
+  const month = MONTHS.findIndex((one) => one.startsWith(monthLast ?? monthFirst ?? '?'));
+  if (month >= 0) {
+    const date = Number(dayFirst ?? dayLast);
+    const start = [0, 1].map((back) => new Date(today.getFullYear() - back, month, date)).find((one) => one.getTime() <= now && one.getMonth() === month);
+    return start === undefined ? undefined : [start.getTime(), new Date(start).setDate(date + 1)];
+  }
   const ago = text.endsWith(' ago') ? durationOf(text.slice(0, -4)) : undefined;
   if (ago !== undefined) return ago >= DAY ? part(Math.round(ago / DAY)) : [now - ago, now - ago];
   const [, start, end] = /^between (.+) and (.+)$/.exec(text) ?? [];

@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { features } from '#agent/features.ts';
+import { loadCatalog } from '#agent/features/config/catalog.ts';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
-import { namesApi, NOW } from '#test/kit/sentence-mesh.ts';
+import { namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
-import { loadNames, loadVocabularies, nameTypesOf } from './planner.ts';
+import { loadNames } from './live-names.ts';
+import { loadVocabularies, nameTypesOf } from './planner.ts';
 import { readExactly } from './read-sentence.ts';
 import { changesSomething } from './reading.ts';
 import { speechGrammar } from './speech-grammar.ts';
@@ -86,9 +88,15 @@ describe('node names', () => {
   });
 });
 
+it('every setting is a word', async () => {
+  const keys = (await loadCatalog(features)).map(({ name }) => name);
+  const asked = await Promise.all(keys.map(async (key) => (await readOnNamedMesh(`what is the setting ${key}`)).graph?.[0].input.key));
+  expect(asked).toEqual(keys);
+});
+
 it("every sentence of the speech grammar has a plan, including those of the features' vocabularies", async () => {
   const { frames } = await loadVocabularies(features);
-  const names = await loadNames(nameTypesOf(frames), namesApi);
+  const names = await loadNames(nameTypesOf(frames), namesApi, corpusLexicon);
   const declared = { frames, names, intents: [], now: NOW };
   const { templates, lists, menu = [] } = speechGrammar(corpusLexicon, declared);
   expect(menu.length).toBeGreaterThan(50);

@@ -1,7 +1,7 @@
 /** Sentences about the timeline and the logs of the past. */
 import { counted, rangeWords, unknownFor } from '#agent/platform/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, type AnswerContext, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { type Answer, type AnswerContext, frame, LATEST_WORDS, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { timelineAnswer } from './timeline-answer.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import type { Line } from './contract.ts';
@@ -9,7 +9,10 @@ import { LOG_LIMITS as LIMITS } from './limits.ts';
 
 const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;
-const LEVELS = { error: 'error, failure', warning: 'warning, problem, issue' };
+const LEVELS = { error: 'error, failure, critical, fatal, severe, exception', warning: 'warning, problem, issue, complaint, complain' };
+const NOTABLE = `recent, latest, last, new, unusual, interesting, important, bad, odd, strange, weird, funny, serious, major, noteworthy, of note, summarize, summarise, history, notable, should,
+  went, up, out of ordinary, worth knowing, log, sequence`;
+const OFFLINE = 'offline, down, unreachable, reboot, restarted, crash, die, died, asleep, sleep';
 const LINES = 'log, logged, logging, message, line, entry';
 
 interface Asked {
@@ -54,10 +57,24 @@ export const vocabulary: Vocabulary = {
         'what did i miss',
       ],
       nouns: [
-        'happen, event, timeline, incident, went on, went wrong, gone wrong, go wrong, been going on, i miss, recap, catch me up, what changed, anything change, broke, break, mesh history',
+        `happen, event, timeline, incident, went on, went wrong, gone wrong, go wrong, been going on, was going on, i miss, i missed, recap, catch me up, fill me in, bring me up to speed,
+          what changed, what has changed, anything change, broke, break, history, recent activity, activity log, occur, take place, took place, what is new`,
       ],
-      also: 'recent, latest, new, unusual, interesting, important, bad, odd, strange, weird, summary, summarize, summarise, history, notable, should, went, up',
+      also: NOTABLE,
       slots: { nodes, range: day },
+      input: timelineInput,
+      answer: answerAbout('everything'),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: ['summarize [{nodes}] {range}'],
+      nouns: [
+        `summary, summarize, summarise, rundown, overview, report, digest, activity, going on, news, change, unusual, interesting, odd, strange, weird, bad, notable, noteworthy, trouble, problem, issue,
+          wrong, fail, hiccup, drama, quiet, ok, okay, fine, all right, alright, stable, smoothly, how did, how was, how were, go well`,
+      ],
+      also: `${NOTABLE}, go, run, thing, stay`,
+      slots: { nodes, range: { type: 'range', isRequired: true } },
       input: timelineInput,
       answer: answerAbout('everything'),
     }),
@@ -72,9 +89,10 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [
         `outage, downtime, go offline, went offline, gone offline, go down, went down, gone down, drop off, drop out, dropped, disconnect, been offline, been down, come back, came back,
-    power cut, blackout, lose power, lost power, lose connection, lost connection, disappear, go missing, went missing, last seen, last online`,
+    power cut, blackout, lose power, lost power, lose connection, lost connection, disappear, go missing, went missing, last seen, last online, fall off, fell off, fallen off, power failure, power loss, power go out, power went out,
+    lose contact, lost contact, was offline, was down, were offline, were down, flapping, vanish, interruption`,
       ],
-      also: 'when, why, last, long, often, time, ever, network, offline, online, up, pi, point, recent',
+      also: `${LATEST_WORDS}, why, long, often, network, offline, online, up, pi, point, keep, history, wifi, longest, total, much`,
       slots: { nodes, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: answerAbout('outages'),
@@ -83,9 +101,19 @@ export const vocabulary: Vocabulary = {
       method: 'logs.timeline',
       commands: ['timeline'],
       examples: ['was ({nodes}|anything) offline {range}'],
-      nouns: ['offline, down, unreachable, online, stay up, up, reboot, restarted, crash'],
-      also: 'when, why, long, time, point, whole, stay, go, pi',
+      nouns: [`${OFFLINE}, online, stay up, up, available, availability, reachable, uptime`],
+      also: 'when, why, long, time, often, point, stay, go, went, pi, unexpected, unexpectedly, itself',
       slots: { nodes, range: { type: 'range', isRequired: true } },
+      input: timelineInput,
+      answer: answerAbout('outages'),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: ['did [the] {nodes} (crash|restart) [{range}]'],
+      nouns: ['did, has', 'reboot, restarted, crash, shut down, die, died, freeze, turn off'],
+      also: 'when, why, time, often, ever, last, unexpectedly, itself',
+      slots: { nodes: { ...nodes, isRequired: true }, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: answerAbout('outages'),
     }),
@@ -93,8 +121,8 @@ export const vocabulary: Vocabulary = {
       method: 'logs.search',
       commands: ['logs'],
       examples: ['[{level}] logs [of {nodes}] {range}', '[were there] any (errors|warnings) [on [the] {nodes}] {range}'],
-      nouns: [`${LINES}, ${LEVELS.error}, ${LEVELS.warning}`],
-      also: 'agent, say, said, throw, only',
+      nouns: [`${LINES}, ${LEVELS.error}, warning, complaint, complain`],
+      also: 'agent, system, say, said, throw, threw, only, appear, show up, come up, pop up, occur, happen, level, output, wrote, written, recorded, tail, new, serious, bad',
       slots: { nodes, level: { type: { choices: LEVELS } }, range: { type: 'range', isRequired: true } },
       input: ({ nodes = [], level, range }) => ({
         from: range.from,
@@ -108,12 +136,25 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'logs.search',
       commands: ['logs'],
+      examples: ['any voltage warnings [on {nodes}] {range}'],
+      nouns: ['undervoltage, under-voltage, under voltage, voltage, low voltage', `${LINES}, warning, error`],
+      slots: { nodes, range: { type: 'range', isRequired: true } },
+      input: ({ nodes = [], range }) => ({ from: range.from, to: range.to, nodes, text: 'voltage' }),
+      answer: (found, { range }) => linesAnswer(found, `about the voltage ${range.text}`),
+    }),
+    frame({
+      method: 'logs.search',
+      commands: ['logs'],
       examples: ['search the logs [of {nodes}] for {text} [{range}]'],
-      nouns: [LINES, 'search, grep, find, look, mention, contain, matching, with, about'],
-      also: 'through, word, text, agent',
+      nouns: [LINES, 'search, grep, find, look, check, scan, filter, mention, contain, matching, with, about, say, saying'],
+      also: 'through, word, text, string, term, agent, that, related',
       slots: {
         nodes,
-        text: { type: 'word', isRequired: true, after: 'for, grep, search, find, mention, mention of, contain, matching, with, about, word' },
+        text: {
+          type: 'word',
+          isRequired: true,
+          after: 'for, grep, search, find, mention, mention of, contain, matching, with, about, word, say, saying, related to',
+        },
         range: { type: 'range' },
       },
       input: ({ nodes = [], text, range }) => ({ from: range?.from, to: range?.to, nodes, text }),

@@ -1,6 +1,8 @@
 /** Sentences about trust and invitations. */
 import { counted, listOf, momentWords } from '#agent/platform/answers.ts';
-import { frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+const MACHINE = 'node, machine, pi, raspberry pi, board, computer, member, device';
 
 export const vocabulary: Vocabulary = {
   topic: 'members',
@@ -10,7 +12,7 @@ export const vocabulary: Vocabulary = {
       commands: ['trust'],
       examples: ['trust of {node}', 'is [the] {node} trusted'],
       nouns: ['trust, trustworthy, untrusted'],
-      also: 'score, level, why, not, low, high, explain',
+      also: 'score, level, rating, why, not, low, high, explain, fully, much, drop, lose, lost',
       slots: { node: { type: 'node', isRequired: true } },
       input: ({ node }) => ({ node }),
       answer: ({ peer: { name, trust } }) => ({
@@ -23,7 +25,7 @@ export const vocabulary: Vocabulary = {
       commands: ['trust'],
       examples: ['(list|show) the trust levels'],
       nouns: ['trust, untrusted'],
-      also: 'score, level, not, low, lowest, least',
+      also: 'score, level, rating, not, low, lowest, least, most, peer, member, fully',
       input: () => ({}),
       answer: ({ nodes }) => ({
         text: `${listOf(nodes.map(({ name, self, trust }) => `${name}: ${self ? 'this node' : String(trust?.level ?? 'unknown')}`))}.`,
@@ -33,13 +35,41 @@ export const vocabulary: Vocabulary = {
       method: 'invitations',
       commands: ['invite list'],
       examples: ['list the invitations'],
-      nouns: ['invitation, invites, join token'],
-      also: 'open, pending, active, valid, outstanding, unused',
+      nouns: ['invitation, invites, join token, invite code, invite token'],
+      also: 'open, pending, active, valid, outstanding, unused, expired, left, issued',
       input: () => ({}),
       answer: (all) => ({
         text: `${counted(all.length, 'invitation')}.`,
         rows: all.map(({ tokenId, uses, expiresAt }) => ({ invitation: tokenId, uses, expires: momentWords(expiresAt) })),
       }),
+    }),
+    commandFrame({
+      method: 'invite',
+      commands: ['invite'],
+      examples: ['create an invitation'],
+      verbs: 'create, make, generate, issue, mint',
+      nouns: ['invitation, invite, join token, invite code, invite token'],
+      also: `new, me, ${MACHINE}`,
+      command: () => ['invite'],
+    }),
+    commandFrame({
+      method: 'invite',
+      commands: ['invite'],
+      examples: ['invite a new node'],
+      verbs: 'invite, add, enroll, enrol, onboard',
+      nouns: [MACHINE],
+      also: 'new, another, one more, mesh, cluster',
+      command: () => ['invite'],
+    }),
+    commandFrame({
+      method: 'forget',
+      commands: ['node forget'],
+      examples: ['remove {node} from the mesh'],
+      verbs: 'remove, forget, kick, evict, drop, take, delete',
+      nouns: ['from mesh, from cluster, out of mesh, out of cluster'],
+      also: 'node, permanently, for good',
+      slots: { node: { type: 'node', isRequired: true } },
+      command: ({ node }) => ['node', 'forget', node],
     }),
   ],
 };

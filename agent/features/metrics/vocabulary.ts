@@ -8,17 +8,20 @@ import { formatValue, METRIC_NAMES, type MetricName, METRICS } from './catalog.t
 import type { History } from './contract.ts';
 
 const MEASURES = {
-  cpu: 'cpu, processor, busy, busiest, idle',
-  load: 'load',
+  cpu: 'cpu, processor, busy, busiest, busier, idle, working hard, hardest',
+  load: 'load, loaded, overloaded',
   memory: 'memory, ram, mem',
-  disk: 'disk, space, full, storage, sd card, fill up, filling',
-  temperature: 'temperature, temp, hot, hottest, warm, heat, cool, cold, overheat, degrees',
-  network_in: 'network, traffic, bandwidth',
-  power: 'power, watts, energy',
+  disk: 'disk, disc, drive, space, full, fuller, fullest, storage, sd card, fill up, filling',
+  temperature: 'temperature, temp, hot, hotter, hottest, warm, warmer, warmest, heat, thermal, cool, cooler, coolest, cold, overheat, degrees',
+  network_in: 'network, traffic, bandwidth, throughput',
+  power: 'power, watts, energy, electricity',
   under_voltage: 'under-voltage, undervoltage, voltage',
 } satisfies Partial<Record<MetricName, string>>;
-const HISTORY = 'metrics, history, graph, chart, plot, trend, stats, statistics, over time, peak';
-const ALSO = `${HISTORY}, use, usage, used, using, high, highest, max, maximum, low, lowest, min, minimum, average, mean, spike, go, went, reach, run, ran, change, grow, grown, too, when, level, doing, draw, pi`;
+const CHART = 'metrics, graph, chart, plot, trend, stats, statistics, over time, peak, historical, curve';
+const ALSO = `${CHART}, history, use, usage, used, using, high, highest, max, maximum, low, lowest, min, minimum, average, mean, spike, go, went, reach, run, ran, change, grow, grown, too, when, level, doing, draw, pi,
+  free, left, available, utilization, utilisation, consumption, consumed, most, least, worst, typical, climb, rise, rising, increase, grew, growth, creep, up, down, out, develop, evolve, vary, fast, been like,
+  getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok`;
+const lastHour = { type: 'range', fallback: 'in the last hour' } as const;
 const measures = { type: { choices: MEASURES } } as const;
 
 interface Asked {
@@ -98,10 +101,20 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'metrics.history',
       commands: ['metrics'],
-      examples: ['[{measures}] metrics [of {nodes}] {range}', '[show] [the] {measures} history (of|for) [the] {nodes}'],
-      nouns: [HISTORY],
+      examples: ['[{measures}] metrics [of {nodes}] {range}'],
+      nouns: [CHART],
       also: ALSO,
-      slots: { nodes: { type: 'nodes' }, measures, range: { type: 'range', fallback: 'in the last hour' } },
+      slots: { nodes: { type: 'nodes' }, measures, range: lastHour },
+      input: inputOf,
+      answer: answerOf,
+    }),
+    frame({
+      method: 'metrics.history',
+      commands: ['metrics'],
+      examples: ['{measures} history [of {nodes}] {range}', '[show] [the] {measures} history (of|for) [the] {nodes}'],
+      nouns: ['history'],
+      also: ALSO,
+      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: lastHour },
       input: inputOf,
       answer: answerOf,
     }),

@@ -1,6 +1,7 @@
 /** Sentences about the object store. */
 import { counted, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
-import { type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Listing, ScrubReport, StoreStatus } from './contract.ts';
@@ -11,15 +12,36 @@ const FILE: NameType = {
   nouns: 'file, object, stored file, stored object, document',
   list: async (api) => (await api.call('objects.list', {})).objects.map(({ name }) => name),
   aliases: (name) => [name.replace(/.*\//, ''), name.replace(/.*\//, '').replace(/\.\w+$/, '')],
-  unlisted: /^[^/.].*[/.]\w/,
+  unlisted: /^[^/.].*(\/\w|\.(?!(local|internal|service)$)[a-z])/,
 };
+/** Without the word "store", only the whole name of a stored file is deleted: any other may be a local file. */
+const STORED_FILE: NameType = { nouns: FILE.nouns, list: (api) => FILE.list(api) };
+const LOCAL_PATH: NameType = { nouns: 'file, folder, directory', list: () => Promise.resolve([]), unlisted: /[/.]\w/ };
 const FOLDER: NameType = {
   nouns: 'folder, directory, bucket',
   list: async (api) => (await api.call('objects.list', { delimiter: '/' })).folders.map((folder) => folder.slice(0, -1)),
   unlisted: /^[^/.].*\/$|^[^/.][^.]*\/[^.]*$/,
 };
-const STORE = 'store, object store, stored, mesh storage, object storage, shared storage, file store';
+const STORE =
+  'store, object store, stored, mesh storage, object storage, shared storage, file store, file storage, distributed storage, cluster storage, storage pool, data store';
+const DATA = 'data, file, object, document, stuff';
 const name = { type: FILE, isRequired: true, after: 'file, object' } as const;
+
+const RESTORE_TO = 'restore, recover, revert, roll back, rollback, put back, bring back, get back';
+const AS_OF = `${STORE}, from, at, as of, as, state, version, how, what, way, it was, its, back`;
+const REMOVE = 'delete, remove, rm, erase, trash, get rid of';
+
+function removed(result: { readonly removed: boolean }, asked: { readonly name: string }): Answer {
+  return { text: result.removed ? `Deleted ${asked.name}; \`robonet store restore\` brings it back.` : `${asked.name} does not exist.` };
+}
+
+function put({ path, folder }: { readonly path: string; readonly folder: string | undefined }): readonly string[] {
+  return ['store', 'put', path, ...(folder === undefined ? [] : [listInput({ folder }).prefix])];
+}
+
+function whereAnswer({ object, holders, unreachable }: OutputOf<Api['objects.where']>): Answer {
+  return { text: `${object.name} is on ${listOf(holders.map(({ name }) => name)) || 'no reachable node'}: ${redundancy(object)}.${unknownFor(unreachable)}` };
+}
 
 function listInput({ folder = '' }: { readonly folder: string | undefined }): { prefix: string; delimiter: string } {
   return { prefix: folder.replace(/([^/])$/, '$1/'), delimiter: '/' };
@@ -28,7 +50,7 @@ function listInput({ folder = '' }: { readonly folder: string | undefined }): { 
 function listAnswer({ objects, folders, next }: Listing): Answer {
   const names = [...folders, ...objects.map((object) => object.name)];
   return {
-    text: `${next === null ? '' : 'At least '}${counted(objects.length, 'object')} and ${counted(folders.length, 'folder')}${names.length === 0 ? '' : `: ${listOf(names, 5)}`}.`,
+    text: `${next === null ? '' : 'At least '}${counted(objects.length, 'object')}${objects.length === 0 ? '' : ` of ${formatBytes(objects.reduce((sum, { size }) => sum + size, 0))}`} and ${counted(folders.length, 'folder')}${names.length === 0 ? '' : `: ${listOf(names, 5)}`}.`,
     rows: [
       ...folders.map((name) => ({ name, size: null, copies: null })),
       ...objects.map((object) => ({ name: object.name, size: formatBytes(object.size), copies: redundancy(object) })),
@@ -66,8 +88,8 @@ export const vocabulary: Vocabulary = {
       method: 'objects.list',
       commands: ['store ls'],
       examples: ['(list|show [me]) [the|my] stored files [in {folder}]', 'what (is|files are) in the (store|{folder} folder)', '(list|show [me]) my files'],
-      nouns: ['file, object, stored, in store, in object store, contents, folder, ls, documents'],
-      also: `${STORE}, storage, under, inside, saved, kept, put`,
+      nouns: ['file, object, stored, in store, in object store, in storage, contents, folder, ls, documents, bucket, directory, listing'],
+      also: `${STORE}, storage, under, inside, saved, kept, put, uploaded, top level, big, large, size`,
       slots: { folder: { type: FOLDER, after: 'in, under' } },
       input: listInput,
       answer: listAnswer,
@@ -76,8 +98,8 @@ export const vocabulary: Vocabulary = {
       method: 'objects.list',
       commands: ['store ls'],
       examples: ['what is in {folder}'],
-      nouns: ['in, under, inside, list, show'],
-      also: STORE,
+      nouns: ['in, under, inside, list, show, browse, look, see, open'],
+      also: `${STORE}, saved, kept, stuff`,
       slots: { folder: { type: FOLDER, isRequired: true } },
       input: listInput,
       answer: listAnswer,
@@ -86,8 +108,11 @@ export const vocabulary: Vocabulary = {
       method: 'objects.status',
       commands: ['store status'],
       examples: ['status of the store', 'how full is the store', 'how much space is left in the store'],
-      nouns: [STORE, `${STATE_WORDS}, full, space, room, free, left, big, size, capacity, usage, used, using, how, how much`],
-      also: 'data, available, take up, disk',
+      nouns: [
+        STORE,
+        `${STATE_WORDS}, full, space, room, free, left, big, size, capacity, usage, used, using, how, how much, large, stats, statistics, filling up, running out, fit`,
+      ],
+      also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage`,
       precedes: true,
       input: () => ({}),
       answer: statusAnswer,
@@ -95,11 +120,21 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'objects.status',
       commands: ['store status'],
-      examples: ['is my data safe', 'are [all] my files (safe|replicated)'],
+      examples: ['is my data safe', 'are [all] my files (safe|replicated|okay)'],
       nouns: [
-        'safe, replicated, replication, under-replicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt, corrupted, damaged',
+        `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
+          corrupted, damaged, rebuild, rebuilding, rebalancing, enough replicas`,
       ],
-      also: `${STORE}, ${STATE_WORDS}, data, file, object, storage, stuff, fully, properly, enough, missing, not, keep, kept`,
+      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer, too few, finished, done`,
+      input: () => ({}),
+      answer: statusAnswer,
+    }),
+    frame({
+      method: 'objects.status',
+      commands: ['store status'],
+      examples: ['how much data is stored'],
+      nouns: [DATA, `${STATE_WORDS}, how much, space, room, size, take up, how big`],
+      also: `${STORE}, ${ABOUT_STATE}, storing, total, use, using, saved`,
       input: () => ({}),
       answer: statusAnswer,
     }),
@@ -107,21 +142,34 @@ export const vocabulary: Vocabulary = {
       method: 'objects.where',
       commands: ['store where'],
       examples: ['where is the file {name} stored'],
-      nouns: ['where, copy, replica, hold, which node, which machine, who has, safe, replicated, location, find'],
-      also: `${STORE}, kept, live, saved, located, keep`,
+      nouns: [
+        `where, copy, replica, hold, which node, which machine, which pi, which disk, who has, safe, replicated, location, find, locate, redundancy, protected, exist, there, in store,
+          stored, i have, we have`,
+      ],
+      also: `${STORE}, kept, live, saved, located, keep, enough, properly, fully, times, disk, sitting`,
       slots: { name: { ...name, after: 'file, object, where is' } },
       input: ({ name }) => ({ name }),
-      answer: ({ object, holders, unreachable }) => ({
-        text: `${object.name} is on ${listOf(holders.map(({ name }) => name)) || 'no reachable node'}: ${redundancy(object)}.${unknownFor(unreachable)}`,
-      }),
+      answer: whereAnswer,
+    }),
+    frame({
+      method: 'objects.where',
+      commands: ['store where'],
+      examples: ['status of the file {name}'],
+      nouns: [`${STATE_WORDS}, about, stat, intact`],
+      also: STORE,
+      slots: { name: { type: STORED_FILE, isRequired: true } },
+      input: ({ name }) => ({ name }),
+      answer: whereAnswer,
     }),
     frame({
       method: 'objects.versions',
       isStream: true,
       commands: ['store versions'],
       examples: ['versions of the file {name}'],
-      nouns: ['version, revision, history, changed, modified, updated, how big, size, older copies, old copies'],
-      also: `${STORE}, old, older, earlier, previous, last, when, available, kept`,
+      nouns: [
+        'version, revision, history, changed, modified, updated, edited, overwritten, uploaded, written, deleted, how big, how large, size, older copies, old copies, how old',
+      ],
+      also: `${STORE}, ${LATEST_WORDS}, old, older, earlier, previous, past, prior, available, kept, saved`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: (versions, { name }) => {
@@ -143,7 +191,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store conflicts'],
       examples: ['(list|show|are there any) [store] conflicts'],
       nouns: ['conflict'],
-      also: `${STORE}, file, sync, version, storage, copy`,
+      also: `${STORE}, ${DATA}, sync, version, storage, copy, write, unresolved, edit`,
       input: () => ({}),
       answer: (copies) => ({
         text: `${counted(copies.length, 'conflict')}.`,
@@ -155,7 +203,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store retention'],
       examples: ['how long are old versions kept'],
       nouns: ['retention, how long', 'retention, version, deleted'],
-      also: `${STORE}, old, file, kept, keep, policy, period`,
+      also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting`,
       input: () => ({}),
       answer: ({ keepMs, folders }) => ({
         text: `Replaced and deleted versions are kept for ${formatDuration(keepMs)}${folders.length === 0 ? '' : `, except in ${listOf(folders.map(({ folder }) => folder))}`}.`,
@@ -166,8 +214,8 @@ export const vocabulary: Vocabulary = {
       method: 'objects.restore',
       commands: ['store restore'],
       examples: ['restore the previous version of the file {name}'],
-      verbs: 'restore, recover, undelete, revert, roll back, rollback, bring back, get back, put back, undo',
-      also: `${STORE}, previous, earlier, old, older, prior, version, its, deleted, from, last change, deletion`,
+      verbs: 'restore, recover, undelete, un-delete, revert, roll back, rollback, bring back, get back, put back, go back, undo',
+      also: `${STORE}, previous, earlier, old, older, prior, last, version, revision, copy, its, deleted, delete, from, change, edit, deletion, overwrite, trash, me`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ from }) => ({ text: `Restored the previous version of ${from.name}.` }),
@@ -176,22 +224,40 @@ export const vocabulary: Vocabulary = {
       method: 'objects.remove',
       commands: ['store rm'],
       examples: ['delete the stored file {name}'],
-      verbs: 'delete, remove, rm',
+      verbs: REMOVE,
       nouns: [`${STORE}, object`],
       also: 'from',
       slots: { name: { type: FILE, isRequired: true } },
       input: ({ name }) => ({ name }),
-      answer: ({ removed }, { name }) => ({ text: removed ? `Deleted ${name}; \`robonet store restore\` brings it back.` : `${name} does not exist.` }),
+      answer: removed,
     }),
-
+    frame({
+      method: 'objects.remove',
+      commands: ['store rm'],
+      examples: ['delete the stored file {name}'],
+      verbs: REMOVE,
+      slots: { name: { type: STORED_FILE, isRequired: true } },
+      input: ({ name }) => ({ name }),
+      answer: removed,
+    }),
     frame({
       method: 'objects.scrub',
       isStream: true,
       commands: ['store scrub'],
       examples: ['scrub the store'],
-      verbs: 'scrub, verify, run scrub',
-      nouns: [`${STORE}, file, data, copies, storage`],
-      also: 'all, every, whole, integrity, damage, corruption, bit rot',
+      verbs: 'scrub, start scrub, kick off scrub, trigger scrub',
+      also: `${STORE}, ${DATA}, storage, disk, all, every, everything, whole, full`,
+      input: () => ({}),
+      answer: scrubAnswer,
+    }),
+    frame({
+      method: 'objects.scrub',
+      isStream: true,
+      commands: ['store scrub'],
+      examples: ['verify the stored files'],
+      verbs: 'verify, validate, fsck',
+      nouns: [`${STORE}, ${DATA}, copies, checksum`],
+      also: 'all, every, whole, integrity, damage, corruption, bit rot, storage',
       input: () => ({}),
       answer: scrubAnswer,
     }),
@@ -200,11 +266,66 @@ export const vocabulary: Vocabulary = {
       isStream: true,
       commands: ['store scrub'],
       examples: ['check the stored files for damage'],
-      verbs: 'check, scan, test',
-      nouns: [`${STORE}, file, data, copies`, 'damage, corruption, integrity, bit rot, bitrot'],
+      verbs: 'check, scan, test, look, search, inspect, run integrity check, do integrity check',
+      nouns: [`${STORE}, ${DATA}, copies, storage`, 'damage, corruption, corrupt, integrity, bit rot, bitrot, checksum'],
       also: 'all, every, whole',
       input: () => ({}),
       answer: scrubAnswer,
+    }),
+    commandFrame({
+      method: 'objects.get',
+      commands: ['store get'],
+      examples: ['download the stored file {name}'],
+      verbs: 'download, get, fetch, grab, retrieve, pull',
+      also: `${STORE}, from, out of, me, copy, here`,
+      slots: { name: { type: FILE, isRequired: true } },
+      command: ({ name }) => ['store', 'get', name],
+    }),
+    commandFrame({
+      method: 'objects.get',
+      commands: ['store get'],
+      examples: ['download the stored folder {folder}'],
+      verbs: 'download',
+      also: `${STORE}, from, everything, all, whole, file, under, here`,
+      slots: { folder: { type: FOLDER, isRequired: true } },
+      command: ({ folder }) => ['store', 'get', folder],
+    }),
+    commandFrame({
+      method: 'objects.put',
+      commands: ['store put'],
+      examples: ['put {path} into the store [under {folder}]'],
+      verbs: 'put, upload, save, add, copy',
+      nouns: ['to store, in store, into store, to object store, in object store, into object store, to mesh, in mesh'],
+      also: 'under, into',
+      slots: { path: { type: LOCAL_PATH, isRequired: true }, folder: { type: FOLDER } },
+      command: put,
+    }),
+    commandFrame({
+      method: 'objects.put',
+      commands: ['store put'],
+      examples: ['store {path} in {folder}'],
+      verbs: 'store, upload, put, save',
+      also: 'under, into',
+      slots: { path: { type: LOCAL_PATH, isRequired: true }, folder: { type: FOLDER, isRequired: true } },
+      command: put,
+    }),
+    commandFrame({
+      method: 'objects.restore',
+      commands: ['store restore'],
+      examples: ['restore the folder {folder} to {time}'],
+      verbs: RESTORE_TO,
+      also: AS_OF,
+      slots: { folder: { type: FOLDER, isRequired: true }, time: { type: 'moment', isRequired: true } },
+      command: ({ folder, time }) => ['store', 'restore', folder, '--as-of', new Date(time).toISOString()],
+    }),
+    commandFrame({
+      method: 'objects.restore',
+      commands: ['store restore'],
+      examples: ['restore the file {name} to {time}'],
+      verbs: RESTORE_TO,
+      also: AS_OF,
+      slots: { name, time: { type: 'moment', isRequired: true } },
+      command: ({ name, time }) => ['store', 'restore', name, '--as-of', new Date(time).toISOString()],
     }),
   ],
 };

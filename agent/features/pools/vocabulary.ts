@@ -1,25 +1,50 @@
 /** Sentences about pools. */
-import { counted, listing } from '#agent/platform/answers.ts';
-import { type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { counted, listing, listOf } from '#agent/platform/answers.ts';
+import { ABOUT_STATE, type Answer, commandFrame, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { SECOND } from '#core/time/time.ts';
 import type { PoolView } from './contract.ts';
+import { JOB_STATES } from './job-states.ts';
 
 const POOL: NameType = {
-  nouns: 'pool, worker pool, queue',
+  nouns: 'pool, worker pool, queue, job queue, work queue, job pool, batch',
   list: async (api) => (await api.call('pools.status', {})).pools.map(({ name }) => name),
 };
 const pool = { type: POOL, isRequired: true, after: 'pool' } as const;
-const JOBS = `${STATE_WORDS}, job, worker, left, remaining, waiting, pending, queued, done, finished, complete, backlog, busy, far, along, long, big, size, empty, parked, item, work, process`;
+const JOBS = `${STATE_WORDS}, job, worker, left, remaining, waiting, pending, queued, done, finished, complete, backlog, busy, far, along, long, big, size, empty, parked, item, work, process,
+  fast, speed, rate, throughput, eta, until, idle, outstanding, unfinished, succeeded, processed, stats, statistics, depth, length, slow, stalled, moving, go, in flight, task, percent, percentage`;
+
+const STATES = {
+  waiting: 'waiting, pending, queued',
+  running: 'running',
+  succeeded: 'succeeded, finished, done, completed',
+  failed: 'failed',
+  parked: 'parked',
+  cancelled: 'cancelled',
+};
+const JOBS_SHOWN = 50;
+const FAILED_JOBS =
+  'failed, failure, parked, stuck, crashed, job, item, task, ones, all, that, again, from, everything that failed, whatever failed, what failed';
+
+function paceOf(unfinished: number, workers: PoolView['workers']): string {
+  const perSecond = workers.reduce((sum, { jobsPerSecond }) => sum + (jobsPerSecond ?? 0), 0);
+  if (unfinished === 0 || workers.length === 0) return '';
+  if (perSecond === 0) return ' Its speed is unknown.';
+  return ` At ${perSecond.toFixed(1)} jobs a second, it needs about ${formatDuration(Math.ceil(unfinished / perSecond) * SECOND)}.`;
+}
 
 function statusOf({ pools }: { readonly pools: readonly PoolView[] }): Answer {
   const sentences = pools.map(
     ({ name, jobs, workers }) =>
-      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')} and ${String(jobs.failed + jobs.parked)} failed.`,
+      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')} and ${String(jobs.failed + jobs.parked)} failed.${paceOf(jobs.waiting + jobs.running, workers)}`,
   );
   return {
     text: sentences.join(' ') || 'There are no pools.',
     rows: pools.map(({ name, jobs, workers }) => ({ pool: name, workers: workers.length, ...jobs })),
   };
 }
+
+const retried = ({ count }: { readonly count: number }): Answer => ({ text: `Queued ${counted(count, 'job')} again.` });
 
 export const vocabulary: Vocabulary = {
   topic: 'pools',
@@ -28,37 +53,68 @@ export const vocabulary: Vocabulary = {
       method: 'pools.status',
       commands: ['pool status'],
       examples: ['(list|show [me]) [the] [worker] pools', 'how are the pools doing', 'how many jobs are (waiting|queued|left)'],
-      nouns: ['pool, queue, worker, job, backlog'],
-      also: `${JOBS}, not`,
+      nouns: ['pool, queue, queued, worker, job, backlog'],
+      also: `${JOBS}, ${ABOUT_STATE}, set up, defined`,
       input: () => ({}),
       answer: statusOf,
     }),
     frame({
       method: 'pools.status',
-      commands: ['pool status', 'pool jobs'],
+      commands: ['pool status'],
       examples: ['status of the pool {pool}', 'how is the {pool} (pool|queue) [doing]', 'how many jobs are (left|waiting) in [the] {pool} [pool]'],
-      nouns: [`${JOBS}, pool, queue, how`],
-      also: 'not, why, getting, coming',
+      nouns: [`${JOBS}, pool, queue, how, about`],
+      also: `${ABOUT_STATE}, getting, coming, when, take, longer, much, more, through, per second, handling, attached, connected`,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
       answer: statusOf,
     }),
     frame({
+      method: 'pools.jobs',
+      isStream: true,
+      commands: ['pool jobs'],
+      examples: ['list the [{state}] jobs of the pool {pool}'],
+      nouns: ['list, which, show, why, see', 'job, item, failure'],
+      also: 'error, went wrong',
+      slots: { pool, state: { type: { choices: STATES } } },
+      input: ({ pool, state = [] }) => ({ pool, state: state.length === 1 ? JOB_STATES.find((one) => one === state[0]) : undefined }),
+      answer: (batches, { pool, state }) => {
+        const jobs = batches.flat().filter((job) => state?.includes(job.state) ?? true);
+        const ids = jobs.length === 0 ? '' : `: ${listOf(jobs.map(({ id }) => id))}`;
+        return {
+          text: `${pool} has ${counted(jobs.length, `${state === undefined ? '' : `${state.join(' or ')} `}job`)}${ids}.`,
+          rows: jobs
+            .slice(0, JOBS_SHOWN)
+            .map((job) => ({ job: job.id, state: job.state, worker: job.worker ?? null, error: job.stderr?.trim().split('\n').at(-1) ?? null })),
+        };
+      },
+    }),
+    frame({
       method: 'pools.retry',
       commands: ['pool retry'],
       examples: ['retry the failed jobs in the pool {pool}', 'retry the failed jobs in {pool}'],
-      verbs: 'retry, rerun, re-run, requeue, re-queue, redo, resubmit',
-      also: 'failed, failure, parked, job, ones, all, that, again, from, everything that failed, whatever failed',
+      verbs: 'retry, re-try, rerun, re-run, requeue, re-queue, redo, resubmit, reprocess, unpark, try again, run again, queue again',
+      also: FAILED_JOBS,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
-      answer: ({ count }) => ({ text: `Queued ${counted(count, 'job')} again.` }),
+      answer: retried,
+    }),
+    frame({
+      method: 'pools.retry',
+      commands: ['pool retry'],
+      examples: ['retry the failed jobs in the pool {pool}', 'give the failed jobs in {pool} another try'],
+      verbs: 'give, restart',
+      nouns: ['another try, another go, another chance, another shot, second chance, failed jobs, parked jobs, failed items, failed ones'],
+      also: FAILED_JOBS,
+      slots: { pool },
+      input: ({ pool }) => ({ pool }),
+      answer: retried,
     }),
     frame({
       method: 'pools.cancel',
       commands: ['pool cancel'],
       examples: ['cancel all jobs in the pool {pool}'],
-      verbs: 'cancel, abort',
-      also: 'job, all, everything, remaining, unfinished',
+      verbs: 'cancel, abort, clear, empty, flush, clear out',
+      also: 'job, backlog, all, everything, remaining, unfinished, outstanding, rest, left',
       slots: { pool },
       input: ({ pool }) => ({ pool }),
       answer: ({ count }) => ({ text: `Cancelled ${counted(count, 'job')}.` }),
@@ -66,11 +122,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'pools.drain',
       commands: ['pool drain'],
-      examples: ['drain the pool {pool}'],
-      verbs: 'drain',
+      examples: ['drain the pool {pool} [on {node}]'],
+      verbs: 'drain, wind down',
       also: 'worker, all',
-      slots: { pool },
-      input: ({ pool }) => ({ pool }),
+      slots: { pool, node: { type: 'node' } },
+      input: ({ pool, node }) => ({ pool, worker: node }),
       answer: ({ workers }) => ({ text: `Draining ${counted(workers.length, 'worker')}.` }),
     }),
     frame({
@@ -78,7 +134,7 @@ export const vocabulary: Vocabulary = {
       commands: ['semaphore list'],
       examples: ['list the semaphores'],
       nouns: ['semaphore, locks'],
-      also: 'held, holding, holds, use, waiting',
+      also: 'held, holding, holds, use, waiting, taken, active, status',
       input: () => ({}),
       answer: (all) => ({
         text: listing(
@@ -100,6 +156,28 @@ export const vocabulary: Vocabulary = {
           all.map(({ name, waiting, parties }) => `${name} (${String(waiting)} of ${String(parties)} waiting)`),
         ),
       }),
+    }),
+    commandFrame({
+      method: 'pools.undeploy',
+      commands: ['worker stop'],
+      examples: ['stop the workers of the pool {pool}'],
+      verbs: 'stop, shut down, shutdown, turn off, kill, halt, remove, take down',
+      nouns: ['worker'],
+      also: 'all',
+      slots: { pool },
+      command: ({ pool }) => ['worker', 'stop', pool],
+    }),
+    commandFrame({
+      method: 'pools.submit',
+      commands: ['pool submit'],
+      examples: ['submit {input} to the pool {pool}'],
+      verbs: 'submit, add, queue, enqueue, send, queue up',
+      also: 'job, as, new, into',
+      slots: {
+        pool: { type: POOL, isRequired: true },
+        input: { type: 'word', isRequired: true, after: 'submit, add, queue, enqueue, send, queue up, job, job for' },
+      },
+      command: ({ pool, input }) => ['pool', 'submit', pool, input],
     }),
   ],
 };

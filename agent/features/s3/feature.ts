@@ -8,6 +8,7 @@ export const s3: Feature = {
   requires: ['objects'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: ({ directory }, wake) => void (isEndpointEnabled(directory, 's3') && wake()),

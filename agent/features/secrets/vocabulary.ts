@@ -10,7 +10,7 @@ export const vocabulary: Vocabulary = {
       commands: ['secret list'],
       examples: ['list the secrets'],
       nouns: ['secrets'],
-      also: 'stored, set, defined, name',
+      also: 'stored, set, defined, name, saved, configured, kept, available, access',
       input: () => ({}),
       answer: (secrets) => ({
         text: listing(

@@ -1,10 +1,22 @@
 /** Sentences about Sentinel. */
-import { frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 const node = { type: 'node', isRequired: true } as const;
 const SUSPICION =
-  'sentinel, quarantine, suspicious, suspiciously, misbehave, behave, behaviour, behavior, compromised, hacked, intruder, intrusion, attack, isolated, flagged, restricted, throttled by sentinel, threat, rogue, blocked';
-const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer`;
+  'sentinel, quarantine, suspicious, suspiciously, misbehave, behave, behaviour, behavior, compromised, hacked, intruder, intrusion, attack, isolated, flagged, restricted, throttled by sentinel, threat, rogue, blocked, malicious, shady, sketchy, hacker, ransomware, tampering, breach, security alert, security incident, security event, acting strangely, acting weird, acting oddly';
+const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer, sign, being, spotted, report, traffic, recent, happening, member, end up`;
+
+const mode = (mode: 'enforce' | 'observe', words: string): AnyFrame =>
+  frame({
+    method: 'sentinel.mode',
+    commands: ['sentinel mode'],
+    examples: [`set sentinel to ${mode}`],
+    verbs: 'set, put, switch, change',
+    nouns: ['sentinel', words],
+    also: 'mode, into, back, only',
+    input: () => ({ mode }),
+    answer: () => ({ text: `The mode "${mode}" is requested.` }),
+  });
 
 export const vocabulary: Vocabulary = {
   topic: 'sentinel',
@@ -44,7 +56,8 @@ export const vocabulary: Vocabulary = {
       commands: ['sentinel release'],
       examples: ['release {node} from quarantine'],
       verbs: 'release, unquarantine, un-quarantine',
-      also: 'from quarantine, node',
+      precedes: true,
+      also: 'from quarantine, from isolation, node, quarantined',
       slots: { node },
       input: ({ node }) => ({ node }),
       answer: (_, { node }) => ({ text: `The release of ${node} is requested.` }),
@@ -60,5 +73,7 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ node }),
       answer: (_, { node }) => ({ text: `The release of ${node} is requested.` }),
     }),
+    mode('enforce', 'enforce, enforcement'),
+    mode('observe', 'observe, observation, observe-only'),
   ],
 };

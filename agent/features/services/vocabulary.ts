@@ -1,17 +1,45 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
-import { type Answer, frame, LOG_WORDS, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
-import type { ServiceView } from './contract.ts';
+import {
+  ABOUT_LOGS,
+  ABOUT_STATE,
+  type Answer,
+  commandFrame,
+  EARLIER_WORDS,
+  frame,
+  LATEST_WORDS,
+  LOG_WORDS,
+  type NameType,
+  optionWords,
+  STATE_WORDS,
+  type TimeRange,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { HistoryEntry, ServiceView } from './contract.ts';
 
 const SERVICE: NameType = {
-  nouns: 'service, mesh service, server, app, application, daemon, container, broker',
+  nouns: 'service, mesh service, server, app, application, daemon, container, broker, stack, site, website, deployment, compose app, compose stack, docker app',
   list: async (api) => (await api.call('services.list', {})).map(({ name }) => name),
   takesPrecedence: true,
   isProgram: true,
 };
 const name = { type: SERVICE, isRequired: true } as const;
-const EARLIER = 'previous, last, old, earlier, good, working, healthy, version, one, its, update, change';
+const STOPPED: NameType = {
+  ...SERVICE,
+  list: async (api) => {
+    const latest = new Map((await api.call('services.history', {})).map(({ name, action }) => [name, action]));
+    return [...latest].filter(([, action]) => action === 'stopped').map(([name]) => name);
+  },
+};
+/** A service with volumes moves with them. */
+const STATELESS: NameType = {
+  ...SERVICE,
+  list: async (api) => (await api.call('services.list', {})).filter(({ spec }) => spec.volumes === undefined).map(({ name }) => name),
+};
 const REPLICAS = 'replica, copy, instance';
+const EVERYWHERE = 'all nodes, every node, all machines, every machine, everywhere, across mesh, across cluster';
+const count = { type: 'number', isRequired: true } as const;
 
 function stateOf({ name, state, replicas, spec, unplaced, stalled }: ServiceView): string {
   const healthy = replicas.filter((replica) => replica.state === 'healthy').map(({ node }) => node);
@@ -29,6 +57,16 @@ function overview(services: readonly ServiceView[]): Answer {
   };
 }
 
+function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly name: string; readonly range: TimeRange | undefined }): Answer {
+  const entries = all.filter(({ at }) => at === null || isWithin(at, range)).toReversed();
+  const rows = entries.map(({ at, action, author }) => ({ time: at === null ? 'unknown' : momentWords(at), action, by: author ?? 'unknown' }));
+  const [last] = rows;
+  return {
+    text: last === undefined ? `${name} has no recorded change${rangeWords(range)}.` : `${name} was last ${last.action} by ${last.by}: ${last.time}.`,
+    rows,
+  };
+}
+
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
 const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, { name }: { name: string }): Answer => ({
   text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unknownFor(unconfirmed)}`,
@@ -41,9 +79,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'services.list',
       commands: ['service list'],
-      examples: ['(list|show [me]) [the|all|my] mesh services', '(what|which) mesh services are running'],
-      nouns: ['mesh service, replica, deployment, deployed, deployed service'],
-      also: `${STATE_WORDS}, service, not`,
+      examples: ['(list|show [me]) [the|all|my] mesh services', '(what|which) mesh services are running', 'what is deployed'],
+      nouns: [
+        'mesh service, replica, deployment, deployed, deployed service, workload, hosting, rollout, running on cluster, running on mesh, running in cluster, crash looping',
+      ],
+      also: `${ABOUT_STATE}, service, missing`,
       precedes: true,
       input: () => ({}),
       answer: overview,
@@ -51,9 +91,10 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'services.list',
       commands: ['service list'],
-      examples: ['(list|show [me]) [the|all|my] services', 'are [all] [the|my] services (running|healthy|okay)'],
+      examples: ['(list|show [me]) [the|all|my] services', 'are [all] [the|my] services (running|healthy|okay|up)', '(what|which) services are running'],
       nouns: ['service'],
-      also: 'status, state, health, healthy, unhealthy, ok, okay, fine, good, up, down, running, working, broken, degraded, doing, overview, not, hosting, host, set up, configured',
+      also: `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, running, working, broken, degraded, doing, not, hosting, set up,
+        configured, problem, issue, wrong, trouble, happy, online, offline, alive, active, stopped, responding, stuck, properly, placed, restarting, keep, crash loop, crash looping`,
       precedes: SERVICE,
       input: () => ({}),
       answer: overview,
@@ -63,20 +104,23 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: [
         'status of {name}',
-        '(is|how is) [the] {name} [service] (running|up|okay|working|doing)',
-        'where is [the] {name} [service] running',
+        'is [the] {name} [service|app] [still] (running|up|down|okay|working|healthy)',
+        'how is [the] {name} [service|app] [doing]',
+        'where is [the] {name} [service|app] running',
         'how many (replicas|copies) of {name} are running',
       ],
       nouns: [
-        `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, host, restarted, responding, reachable, stopped, started, live, about, show`,
+        `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
+          started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, finished, done, came back, come back`,
       ],
-      also: 'not, why, keep, times, often, box, pi, server, placed, deployed, port, listening, version, properly, came, come, back, out',
+      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping`,
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: ([service], { name, node }) => {
         if (service === undefined) return { text: `${name} is gone.` };
         const here = service.replicas.find((replica) => replica.node === node);
         const lead = node === undefined ? '' : here === undefined ? `${name} does not run on ${node}. ` : `${name} is ${here.state} on ${node}. `;
+        const restarts = service.replicas.reduce((sum, replica) => sum + replica.restarts, 0);
         const rows = service.replicas.map(({ node, state, restarts, version, detail }) => ({
           node,
           state,
@@ -85,16 +129,70 @@ export const vocabulary: Vocabulary = {
           port: service.spec.port ?? null,
           detail,
         }));
-        return { text: lead + stateOf(service), rows };
+        return { text: lead + stateOf(service) + (restarts === 0 ? '' : ` It has had ${counted(restarts, 'restart')}.`), rows };
+      },
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['status of {name} and {other}'],
+      nouns: [`${STATE_WORDS}, how, where`],
+      also: ABOUT_STATE,
+      slots: { name, other: name },
+      input: () => ({}),
+      answer: (all, { name, other }) => ({ text: all.flatMap((one) => (one.name === name || one.name === other ? [stateOf(one)] : [])).join(' ') }),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['how long has {name} been running'],
+      nouns: ['how long, uptime, since when'],
+      also: STATE_WORDS,
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: (all, { name }) => ({ text: [`The uptime of ${name} is unknown.`, ...all.map(stateOf)].join(' ') }),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['how much memory does {name} use'],
+      nouns: ['memory, ram, cpu, resource, footprint'],
+      also: 'use, using, used, usage, take, take up, eating, consume, consumption, hogging, much',
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: ([service], { name }) => {
+        const uses = (service?.replicas ?? []).map(
+          ({ node, memoryBytes, cpuPercent }) =>
+            `${memoryBytes === undefined ? 'an unknown amount' : formatBytes(memoryBytes)} of memory and ${cpuPercent === undefined ? 'an unknown share' : `${cpuPercent.toFixed(0)} %`} of a core on ${node}`,
+        );
+        return { text: uses.length === 0 ? `${name} has no replica.` : `${name} uses ${listOf(uses)}.` };
+      },
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what is the address of {name}', 'how do i reach [the] {name}'],
+      nouns: [
+        `url, link, address, web address, ip, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, https,
+          i open, i reach, i access, i get to, i connect to, i browse to, i visit, to reach, to open, to access`,
+      ],
+      also: 'under, name, use, using, local, lan, network, outside, phone, page, point, available, reachable, ui, set up, enabled',
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: ([service], { name }) => {
+        const { links = [], replicas = [], spec } = service ?? {};
+        const direct = spec?.port === undefined ? '' : ` It listens on port ${String(spec.port)} of ${listOf(replicas.map(({ node }) => node)) || 'no node'}.`;
+        const text = `${name} is not published; \`robonet service update ${name} --publish\` gives it a name.${direct}`;
+        return { text: links.length === 0 ? text : `${name} is at ${listOf(links)}.` };
       },
     }),
     frame({
       method: 'services.logs',
       isStream: true,
-      commands: ['service logs'],
+      commands: ['service logs', 'app logs'],
       examples: ['logs of {name} [on {node}] [{range}]', '[show [me]] [the] ({name} (logs|output)|(logs|output) (of|for|from) [the] {name} [service])'],
-      nouns: [`${LOG_WORDS}, error, line`],
-      also: 'last, latest, recent, few, newest, out, written, wrote',
+      nouns: [`${LOG_WORDS}, error, warning, line, exception, complaining`],
+      also: `${ABOUT_LOGS}, throwing, ${REPLICAS}`,
       slots: { name, node: { type: 'node' }, lines: { type: 'number' }, range: { type: 'range' } },
       input: ({ name, node, lines }) => ({ name, node, lines }),
       answer: (all, { name, range }) => {
@@ -110,28 +208,31 @@ export const vocabulary: Vocabulary = {
       method: 'services.history',
       commands: ['service history'],
       examples: ['history of {name} [{range}]', 'who changed {name}'],
-      nouns: ['history, change, changed, updated, versions, revision, deployed, scaled'],
-      also: 'when, last, latest, recent, previous',
+      nouns: [
+        `history, change, changed, modified, touched, edited, revision, scaled, changelog, rolled back, who stopped, who deployed, who created, last deployed,
+          previous versions, old versions, past deployments, happened to`,
+      ],
+      also: `${LATEST_WORDS}, previous, past, version, deployed, rollout, made`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ name }),
-      answer: (all, { name, range }) => {
-        const entries = all.filter(({ at }) => at === null || isWithin(at, range)).toReversed();
-        const rows = entries.map(({ at, action, author }) => ({ time: at === null ? 'unknown' : momentWords(at), action, by: author ?? 'unknown' }));
-        return {
-          text:
-            rows[0] === undefined
-              ? `${name} has no recorded change${rangeWords(range)}.`
-              : `${name} was last ${rows[0].action} by ${rows[0].by}: ${rows[0].time}.`,
-          rows,
-        };
-      },
+      answer: historyOf,
+    }),
+    frame({
+      method: 'services.history',
+      commands: ['service history'],
+      examples: ['when was {name} last updated [{range}]'],
+      nouns: ['when, who, was, been', 'updated, upgraded, deployed, last restarted, last started, created'],
+      also: LATEST_WORDS,
+      slots: { name, range: { type: 'range' } },
+      input: ({ name }) => ({ name }),
+      answer: historyOf,
     }),
     frame({
       method: 'services.restart',
-      commands: ['service update'],
-      examples: ['restart the service {name}', 'restart [the] {name} [service]'],
-      verbs: 'restart, bounce, reboot, cycle, relaunch',
-      also: `all nodes, every node, everywhere, again, all, ${REPLICAS}`,
+      commands: ['service update', 'app restart'],
+      examples: ['restart the service {name}', 'restart [the] {name} [service|app]'],
+      verbs: 'restart, bounce, reboot, cycle, recycle, relaunch, reload, redeploy, kick, power-cycle, rolling restart, do rolling restart, force restart',
+      also: `${EVERYWHERE}, again, all, whole, entire, quick, rolling, ${REPLICAS}`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: (_, { name }) => ({ text: `The replicas of ${name} restart one at a time.` }),
@@ -140,9 +241,9 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['service update'],
       examples: ['scale {name} to {replicas} replicas'],
-      verbs: 'scale, resize',
-      also: `${REPLICAS}, up to, down to, out to, back to, just, only, node`,
-      slots: { name, replicas: { type: 'number', isRequired: true } },
+      verbs: 'scale, resize, rescale',
+      also: `${REPLICAS}, up to, down to, out to, back to, only, node, machine, single`,
+      slots: { name, replicas: count },
       input: ({ name, replicas }) => ({ name, replicas }),
       answer: scaled,
     }),
@@ -150,53 +251,110 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['service update'],
       examples: ['run {replicas} replicas of {name}'],
-      verbs: 'want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower',
+      verbs:
+        'want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower, decrease, drop, cut, take, bring, put, go, grow, shrink, scale up, scale down',
       nouns: [`${REPLICAS}, nodes, machines`],
-      also: 'with, up to, down to, just, only, number of, count, run, have',
-      slots: { name, replicas: { type: 'number', isRequired: true } },
+      also: 'with, up to, down to, back to, at, only, number of, count, run, running, have, total',
+      slots: { name, replicas: count },
       input: ({ name, replicas }) => ({ name, replicas }),
       answer: scaled,
     }),
     frame({
       method: 'services.rollback',
-      commands: ['service update'],
-      examples: ['roll back the service {name}', 'roll back {name}'],
-      verbs: 'roll back, rollback, revert',
-      also: EARLIER,
+      commands: ['service update', 'app rollback'],
+      examples: ['roll back the service {name}', 'roll back [the] {name} [service|app]', 'roll [the] {name} back'],
+      verbs: 'roll back, rollback, roll-back, revert, downgrade',
+      also: EARLIER_WORDS,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: rolledBack,
     }),
     frame({
       method: 'services.rollback',
-      commands: ['service update'],
-      examples: ['roll {name} back'],
-      verbs: 'roll, put, take, undo',
-      nouns: ['back, update, deploy, deployment'],
-      also: EARLIER,
+      commands: ['service update', 'app rollback'],
+      examples: ['undo the last update of {name}'],
+      verbs: 'undo, put back, take back, go back, switch back, bring back, back out, return, restore',
+      nouns: ['update, upgrade, deploy, deployment, rollout, change, version, release'],
+      also: EARLIER_WORDS,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: rolledBack,
     }),
     frame({
       method: 'services.stop',
-      commands: ['service stop'],
-      examples: ['stop and remove the service {name}', 'stop [the] {name} [service]'],
-      verbs: 'stop, stop and remove, shut down, shutdown, shut off, turn off, switch off, take down, bring down, kill, halt',
-      also: 'all nodes, every node, everywhere',
+      commands: ['service stop', 'app down'],
+      examples: ['stop and remove the service {name}', '(stop|shut down|turn off) [the] {name} [service|app]'],
+      verbs: `stop, stop and remove, shut down, shutdown, shut off, turn off, switch off, take down, take offline, bring down, tear down, spin down, kill, halt, terminate, undeploy,
+        stop running`,
+      also: `${EVERYWHERE}, all, whole, entire, completely`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: stopped,
     }),
     frame({
       method: 'services.stop',
-      commands: ['service stop'],
-      examples: ['stop and remove the service {name}', 'shut {name} down'],
-      verbs: 'shut, take, bring, turn, switch',
-      nouns: ['down, off, offline'],
+      commands: ['service stop', 'app down'],
+      examples: ['stop and remove the service {name}', 'remove the {name} service'],
+      verbs: 'remove, delete, uninstall, get rid of',
+      nouns: ['service, app'],
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: stopped,
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service restore'],
+      examples: ['start the stopped service {name}'],
+      verbs: 'start, restore, restart, bring back, bring up, turn on, switch on, start up, spin up, resume',
+      also: 'stopped, again, back, up',
+      slots: { name: { type: STOPPED, isRequired: true } },
+      command: ({ name }) => ['service', 'restore', name],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['publish {name} [as {as}]'],
+      verbs: 'publish, expose',
+      also: 'lan, network, local network, home network, by name',
+      slots: { name, as: { type: 'word', after: 'as, at, under, under name' } },
+      command: ({ name, as }) => ['service', 'update', name, '--publish', ...optionWords('--name', as?.replace(/\.local$/, ''))],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['make {name} reachable [as {as}]'],
+      verbs: 'make, give',
+      nouns: ['reachable, accessible, available, hostname, host name, local name, dns name, local address, url'],
+      also: 'lan, network, local network, home network, by name, its own, from',
+      slots: { name, as: { type: 'word', after: 'as, at, under, under name' } },
+      command: ({ name, as }) => ['service', 'update', name, '--publish', ...optionWords('--name', as?.replace(/\.local$/, ''))],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['unpublish {name}'],
+      verbs: 'unpublish, un-publish, stop publishing, stop exposing, unexpose',
+      also: 'from, lan, network',
+      slots: { name },
+      command: ({ name }) => ['service', 'update', name, '--unset', 'publish'],
+    }),
+    commandFrame({
+      method: 'terminal.forward',
+      commands: ['forward'],
+      examples: ['forward the service {name}'],
+      verbs: 'forward, port-forward, port forward, tunnel',
+      also: 'port, here, localhost, this computer, this machine',
+      slots: { name },
+      command: ({ name }) => ['forward', `service/${name}`],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['move {name} to {node}'],
+      verbs: 'move, migrate, relocate, pin',
+      also: 'over',
+      slots: { name: { type: STATELESS, isRequired: true }, node: { type: 'node', isRequired: true, after: 'to, onto' } },
+      command: ({ name, node }) => ['service', 'update', name, '--on', node],
     }),
   ],
 };

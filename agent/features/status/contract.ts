@@ -70,6 +70,13 @@ export const contract = {
       input: nothing,
       output: z.custom<StatusAnswer>(),
     },
+    'status.features': {
+      summary: 'The features that run on this node or have data in the replicated store.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(z.string()).readonly(),
+    },
     'status.overview': {
       summary: 'Mesh-wide figures, such as running tasks and firing alerts.',
       role: 'viewer',

@@ -89,6 +89,7 @@ export function start(platform: Platform): Service<'status'> {
     api: {
       status: () => answer(VALID_MS),
       'status.checked': checkedAnswer,
+      'status.features': () => platform.featuresInUse(),
       'status.overview': () => platform.overview(),
       events: ({ limit }) => node.recentEvents(limit),
       'heal-report': async () => ({ report: await node.healReport() }),

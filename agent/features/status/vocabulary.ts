@@ -24,8 +24,8 @@ export const vocabulary: Vocabulary = {
       method: 'status',
       commands: ['voters'],
       examples: ['who is the leader', 'which (node|one|machine) is the leader', '(who|which nodes) are the voters', 'do we have [a] quorum'],
-      nouns: ['leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting'],
-      also: 'raft, elected, member, ok, healthy, enough, pi, box',
+      nouns: ['leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting, lead, primary, consensus, raft'],
+      also: 'elected, member, ok, okay, fine, healthy, status, state, enough, pi, lose, afford, intact, up, online',
       slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: ({ nodes }) => {
@@ -51,7 +51,10 @@ export const vocabulary: Vocabulary = {
       method: 'doctor',
       commands: ['doctor'],
       examples: ['why is the network unstable'],
-      nouns: ['network, connection, wifi, link', 'flaky, unstable, unreliable, flapping, keep dropping, acting up'],
+      nouns: [
+        'network, connection, wifi, wi-fi, link, lan',
+        'flaky, unstable, unreliable, flapping, keep dropping, acting up, playing up, patchy, spotty, dodgy',
+      ],
       also: 'why',
       input: () => ({ peers: [] }),
       answer: doctorAnswer,

@@ -1,6 +1,6 @@
 /** Sentences about tasks and draining. */
 import { isWithin } from '#agent/platform/answers.ts';
-import { type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 const node = { type: 'node', isRequired: true } as const;
 
@@ -24,7 +24,7 @@ export const vocabulary: Vocabulary = {
       commands: ['tasks'],
       examples: ['(list|show [me]) [the] [running] tasks [on {node}] [{range}]', '(what|which) tasks are running'],
       nouns: ['task'],
-      also: `${STATE_WORDS}, recent, last, latest, ran, finished, queued`,
+      also: `${ABOUT_STATE}, recent, last, latest, ran, finished, done, completed, queued, waiting, pending, history, error, executing`,
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: () => ({}),
       answer: (all, { node, range }) => {
@@ -58,7 +58,7 @@ export const vocabulary: Vocabulary = {
         text: stage === 'in-service' ? `${name} is in service. Drain it before you unplug it.` : `The drain of ${name} is at the stage "${stage}".`,
       }),
     }),
-    drain(false, { examples: ['drain {node}'], verbs: 'drain, evacuate', also: 'node, maintenance' }),
+    drain(false, { examples: ['drain {node}'], verbs: 'drain, evacuate, cordon', also: 'node, maintenance, so i can unplug it, so that i can unplug it' }),
     drain(false, {
       examples: ['take {node} out of service'],
       verbs: 'take, put, move',

@@ -7,6 +7,7 @@ export const terminal: Feature = {
   requires: ['approvals', 'services', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
 };

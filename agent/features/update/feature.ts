@@ -8,6 +8,7 @@ export const update: Feature = {
   requires: ['approvals', 'onboarding', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: ({ stateDirectory }, wake) => {

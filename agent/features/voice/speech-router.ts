@@ -35,8 +35,8 @@ export class SpeechRouter {
   async recognize(input: { language: Language }, body: Chunks, signal: AbortSignal): Promise<Transcript & { node: string }> {
     // Kept whole, so that the next node can take over.
     const upload = [await readBody(body)];
-    return this.#route('speech-recognition', signal, async (node) => {
-      const messages = this.#platform.streams.open(node.aid, 'voice.recognition', input, { signal, upload, idleTimeoutMs: VOICE_LIMITS.nodeSilenceMsMax });
+    return this.#route('speech-recognition', signal, async (node, idleTimeoutMs) => {
+      const messages = this.#platform.streams.open(node.aid, 'voice.recognition', input, { signal, upload, idleTimeoutMs });
       for await (const message of node.self ? this.serveRecognition(input, upload, signal) : messages)
         if (message !== null) return { ...message, node: node.name };
       throw new Fault(errors['RN-VOICE-004'], `${node.name} sent no transcript`);
@@ -44,8 +44,8 @@ export class SpeechRouter {
   }
 
   synthesize(speech: Speech, signal: AbortSignal): Promise<Buffer> {
-    return this.#route('speech-synthesis', signal, async (node) => {
-      const messages = this.#platform.streams.open(node.aid, 'voice.synthesis', speech, { signal, idleTimeoutMs: VOICE_LIMITS.nodeSilenceMsMax });
+    return this.#route('speech-synthesis', signal, async (node, idleTimeoutMs) => {
+      const messages = this.#platform.streams.open(node.aid, 'voice.synthesis', speech, { signal, idleTimeoutMs });
       const chunks: Uint8Array[] = [];
       for await (const chunk of node.self ? this.serveSynthesis(speech, signal) : messages) if (chunk !== null) chunks.push(chunk);
       return Buffer.concat(chunks);
@@ -81,12 +81,17 @@ export class SpeechRouter {
     return this.#platform.workloads.track({ kind: 'voice', name }, work);
   }
 
-  async #route<Result>(skill: Skill, signal: AbortSignal, use: (node: { aid: string; name: string; self: boolean }) => Promise<Result>): Promise<Result> {
+  async #route<Result>(
+    skill: Skill,
+    signal: AbortSignal,
+    use: (node: { aid: string; name: string; self: boolean }, idleTimeoutMs: number) => Promise<Result>,
+  ): Promise<Result> {
     const { members, log } = this.#platform;
     let failure: Fault | undefined;
-    for (const node of nodesFor(skill, members.list(), localSkills(this.#platform))) {
+    const nodes = nodesFor(skill, members.list(), localSkills(this.#platform));
+    for (const node of nodes) {
       try {
-        return await use(node);
+        return await use(node, node === nodes.at(-1) ? VOICE_LIMITS.lastNodeSilenceMsMax : VOICE_LIMITS.nodeSilenceMsMax);
       } catch (error) {
         if (signal.aborted || !isFault(error)) throw error;
         log('warning', `${skill} on ${node.name} failed: ${error.message}`);

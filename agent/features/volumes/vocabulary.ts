@@ -1,13 +1,45 @@
 /** Sentences about volumes. */
-import { counted, listing, momentWords } from '#agent/platform/answers.ts';
-import { frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { counted, isWithin, listing, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import type { VolumeView } from './contract.ts';
 
+/** A service's name stands for all its volumes. */
 const VOLUME: NameType = {
-  nouns: 'volume, data, service',
-  list: async (api) => (await api.call('volumes.list', {})).map(({ service, name }) => `${service}/${name}`),
-  aliases: (reference) => reference.split('/'),
+  nouns: 'volume, data, service, app, database, persistent volume, data volume',
+  list: async (api) => [...new Set((await api.call('volumes.list', {})).flatMap(({ service, name }) => [service, `${service}/${name}`]))],
+  aliases: (reference) => reference.split('/').slice(1),
 };
 const volume = { type: VOLUME, isRequired: true } as const;
+const COPIES =
+  'standby, replicated, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, protected, unprotected';
+const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use`;
+const TO_A_TIME = 'from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about';
+
+function stateOf({ service, name, holder, state, copies, detail, pinned }: VolumeView): string {
+  const online = copies.filter(({ isOnline }) => isOnline);
+  const ages = online.map(({ ageMs }) => ageMs ?? Infinity);
+  const lag = online.length === 0 ? '' : ages.includes(Infinity) ? ', of unknown age' : `, at most ${formatDuration(Math.max(...ages))} behind`;
+  const note = detail ?? pinned;
+  return `${service}/${name} (${state} on ${holder}, ${counted(online.length, 'standby')} online${lag}${note === null ? '' : `; ${note}`})`;
+}
+
+function overview(all: readonly VolumeView[], { node }: { readonly node?: string | undefined; readonly volume?: string | undefined }): Answer {
+  const volumes = all.filter(({ holder, copies }) => node === undefined || holder === node || copies.some((copy) => copy.node === node));
+  return {
+    text: volumes.length === 0 && node !== undefined ? `${node} has no volume.` : listing('volume', volumes.map(stateOf)),
+    rows: volumes.map(({ service, name, holder, state, copies }) => ({
+      volume: `${service}/${name}`,
+      holder,
+      state,
+      standbys: copies.map((copy) => copy.node).join(', '),
+    })),
+  };
+}
+
+function restored({ service, at, undo }: { readonly service: string; readonly at: number; readonly undo: string | null }): Answer {
+  return { text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.` };
+}
 
 export const vocabulary: Vocabulary = {
   topic: 'volumes',
@@ -15,48 +47,103 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'volumes.list',
       commands: ['volume list', 'volume show'],
-      examples: ['(list|show [me]) the volumes [of {volume}]'],
-      nouns: ['volume'],
-      also: `${STATE_WORDS}, copy, replicated, safe, stored, kept, hold`,
+      examples: ['(list|show [me]) the volumes [of {volume}] [on {node}]', 'are [all] (the|my) volumes (okay|healthy|replicated|in sync)'],
+      nouns: ['volume, standby, replication lag, failover'],
+      also: ABOUT_VOLUMES,
+      precedes: true,
+      slots: { volume: { type: VOLUME }, node: { type: 'node' } },
+      input: ({ volume }) => ({ volume }),
+      answer: overview,
+    }),
+    frame({
+      method: 'volumes.list',
+      commands: ['volume list'],
+      examples: ['how big are the volumes [of {volume}]'],
+      nouns: ['volume', 'big, large, size, space, room, full, usage'],
+      also: 'take, take up, use, using, used, disk, free, left',
       precedes: VOLUME,
       slots: { volume: { type: VOLUME } },
       input: ({ volume }) => ({ volume }),
-      answer: (volumes) => ({
-        text: listing(
-          'volume',
-          volumes.map(
-            ({ service, name, holder, state, copies }) =>
-              `${service}/${name} (${state} on ${holder}, ${counted(copies.filter(({ isOnline }) => isOnline).length, 'standby')} online)`,
-          ),
-        ),
-        rows: volumes.map(({ service, name, holder, state, detail, pinned }) => ({ volume: `${service}/${name}`, holder, state, note: detail ?? pinned })),
-      }),
+      answer: (volumes) => {
+        const { text, rows = [] } = overview(volumes, {});
+        return { text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`, rows };
+      },
+    }),
+    frame({
+      method: 'volumes.list',
+      commands: ['volume show'],
+      examples: ['where is the data of {volume}'],
+      nouns: [`data, ${COPIES}`],
+      also: ABOUT_VOLUMES,
+      slots: { volume },
+      input: ({ volume }) => ({ volume }),
+      answer: overview,
     }),
     frame({
       method: 'volumes.snapshots',
       commands: ['volume snapshots'],
-      examples: ['snapshots of {volume}'],
-      nouns: ['snapshot'],
-      also: 'last, latest, when, available, taken',
-      slots: { volume },
+      examples: ['snapshots of {volume} [{range}]'],
+      nouns: ['snapshot, restore point, recovery point'],
+      also: `${LATEST_WORDS}, available, taken, made, kept, oldest, far back, go, i restore`,
+      slots: { volume, range: { type: 'range' } },
       input: ({ volume }) => ({ volume }),
-      answer: (snapshots, { volume }) => {
-        const rows = snapshots.toReversed().map(({ id, at, nodes }) => ({ snapshot: id, time: momentWords(at), on: nodes.join(', ') }));
-        return {
-          text: `${volume} has ${counted(rows.length, 'reachable snapshot')}${rows[0] === undefined ? '' : `; the latest is from ${rows[0].time}`}.`,
-          rows,
-        };
+      answer: (snapshots, { volume, range }) => {
+        const rows = snapshots
+          .filter(({ at }) => isWithin(at, range))
+          .toReversed()
+          .map(({ id, at, nodes }) => ({ snapshot: id, time: momentWords(at), on: nodes.join(', ') }));
+        const span = rows.length === 0 ? '' : `; the latest is from ${rows[0]?.time ?? ''}, the oldest from ${rows.at(-1)?.time ?? ''}`;
+        return { text: `${volume} has ${counted(rows.length, 'reachable snapshot')}${rangeWords(range)}${span}.`, rows };
       },
     }),
     frame({
       method: 'volumes.move',
       commands: ['volume move'],
       examples: ['move {volume} to {node}'],
-      verbs: 'move, migrate',
-      also: 'over, onto',
+      verbs: 'move, migrate, relocate, transfer, shift, fail over',
+      also: 'over, across, and its data, with its data, and its volume, with its volume',
       slots: { volume, node: { type: 'node', isRequired: true, after: 'to, onto' } },
       input: ({ volume, node }) => ({ volume, to: node }),
       answer: ({ service, from, to }) => ({ text: `${service} moves with its volumes from ${from} to ${to}.` }),
+    }),
+    frame({
+      method: 'volumes.restore',
+      commands: ['volume restore'],
+      examples: ['restore the volumes of {volume} to {time}'],
+      verbs: 'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset',
+      nouns: ['volume, data, database, snapshot'],
+      also: TO_A_TIME,
+      slots: { volume, time: { type: 'moment', isRequired: true } },
+      input: ({ volume, time }) => ({ volume, at: time }),
+      answer: restored,
+    }),
+    frame({
+      method: 'volumes.restore',
+      commands: ['volume restore'],
+      examples: ['restore the volumes of {volume} to {time}', 'restore {volume} to {time}'],
+      verbs: 'restore, rewind',
+      also: TO_A_TIME,
+      slots: { volume, time: { type: 'moment', isRequired: true } },
+      input: ({ volume, time }) => ({ volume, at: time }),
+      answer: restored,
+    }),
+    commandFrame({
+      method: 'volumes.remove',
+      commands: ['volume remove'],
+      examples: ['remove the volumes of {volume}'],
+      verbs: 'remove, delete, get rid of',
+      nouns: ['volume'],
+      slots: { volume },
+      command: ({ volume }) => ['volume', 'remove', volume],
+    }),
+    commandFrame({
+      method: 'volumes.export',
+      commands: ['volume export'],
+      examples: ['export the volume {volume} to {file}'],
+      verbs: 'export, save, dump, archive',
+      also: 'as, into, file',
+      slots: { volume, file: { type: { nouns: 'tar file', list: () => Promise.resolve([]), unlisted: /^[^-].*\.tar$/ }, isRequired: true } },
+      command: ({ volume, file }) => ['volume', 'export', volume, file],
     }),
   ],
 };

@@ -8,6 +8,7 @@ export const voters: Feature = {
   exports: ['hand-over.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
 };

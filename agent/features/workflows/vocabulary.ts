@@ -1,10 +1,20 @@
 /** Sentences about workflows, schedules and what waits for approval. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
-import { type AnyFrame, frame, LOG_WORDS, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  ABOUT_LOGS,
+  ABOUT_STATE,
+  type AnyFrame,
+  frame,
+  LATEST_WORDS,
+  LOG_WORDS,
+  type NameType,
+  STATE_WORDS,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import { isScheduleName } from './schedule.ts';
 
 const WORKFLOW: NameType = {
-  nouns: 'workflow, job, pipeline, flow, automation',
+  nouns: 'workflow, job, pipeline, flow, automation, routine, workflow run',
   list: async (api) => {
     const { workflows, runs } = await api.call('workflows.list', {});
     return [...new Set([...workflows.map(({ name }) => name), ...runs.map(({ workflow }) => workflow)])].filter((name) => !isScheduleName(name));
@@ -38,7 +48,7 @@ export const vocabulary: Vocabulary = {
         'did any workflows fail [{range}]',
       ],
       nouns: ['workflow, pipeline, automation'],
-      also: `${OUTCOME}, saved, defined, set up, configured, available, recent, last, latest, history, not, scheduled, next, when`,
+      also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress`,
       slots: { range: { type: 'range' } },
       input: () => ({}),
       answer: ({ workflows, runs: all }, { range }) => {
@@ -57,7 +67,7 @@ export const vocabulary: Vocabulary = {
       commands: ['workflow list'],
       examples: ['[show] [the] waiting workflows'],
       nouns: ['workflow', 'waiting, approval, approve, pending, paused'],
-      also: 'step, run',
+      also: 'step, run, blocked, stuck, needing, require, sign off, input',
       input: () => ({}),
       answer: (waiting) => ({
         text: waiting.map(({ workflow, message }) => `${workflow} asks: ${message}`).join(' ') || 'No workflow waits for approval.',
@@ -74,9 +84,9 @@ export const vocabulary: Vocabulary = {
         'are there any pending requests',
       ],
       nouns: [
-        'approval, approve, request, is waiting, anything waiting, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation',
+        'approval, approve, request, is waiting, anything waiting, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation, join request, waiting for me, to approve, i approve, to confirm, to sign off, confirm, anything pending, what is pending',
       ],
-      also: 'waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command',
+      also: 'waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command, action, change, operation, unapproved, thing, stuff, attention',
       input: () => ({}),
       answer: async ({ approvals, requests }, _, { api }) => {
         const rows = [
@@ -107,7 +117,7 @@ export const vocabulary: Vocabulary = {
         'is the {name} [workflow] [still] running',
       ],
       nouns: [`${OUTCOME}, workflow, when, how, step, last, latest`],
-      also: 'why, not, time, recent, most recent, through, properly, far, along, nightly, started, error',
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, through, far, along, nightly, error, long, take, took, stage, part, cause, reason, make, previous, executed, in progress, end`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ run: name }),
       answer: async (latest, { name, range }, { api }) => {
@@ -128,7 +138,7 @@ export const vocabulary: Vocabulary = {
       commands: ['workflow list'],
       examples: ['when is the workflow {name} due', 'when does the {name} [workflow] run next'],
       nouns: ['next, due, schedule, scheduled, trigger, how often, history'],
-      also: 'when, will, run, time',
+      also: 'when, run, time, set, start, fire, kick off, go off, past, previous',
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ workflows, runs }, { name }) => {
@@ -145,7 +155,7 @@ export const vocabulary: Vocabulary = {
       commands: ['workflow logs'],
       examples: ['logs of the workflow {name}'],
       nouns: [LOG_WORDS],
-      also: 'last, latest, recent, run, failed, error',
+      also: `${ABOUT_LOGS}, run, failed, step, previous`,
       slots: { name },
       input: ({ name }) => ({ run: name }),
       answer: (logs, { name }) => ({
@@ -164,8 +174,8 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.run',
       commands: ['workflow run'],
       examples: ['run the workflow {name}', '(run|start) the {name} [workflow] [now]'],
-      verbs: 'run, start, launch, trigger, execute, kick off, fire off, begin',
-      also: 'again, manually, once, by hand, run',
+      verbs: 'run, start, launch, trigger, execute, kick off, fire off, fire, begin, do, invoke, set off, kick',
+      also: 'again, manually, manual, once, by hand, run, new, fresh, another, one more time, from scratch',
       slots: { name },
       input: ({ name }) => ({ workflow: name }),
       answer: ({ workflow }) => ({ text: `${workflow} has started.` }),
@@ -174,8 +184,8 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.retry',
       commands: ['workflow retry'],
       examples: ['retry the workflow {name}', 'retry the {name} [workflow]'],
-      verbs: 'retry, rerun, re-run, redo, resume',
-      also: 'failed, last, latest, run, step, again, that',
+      verbs: 'retry, re-try, rerun, re-run, redo, resume, continue, try again, pick up',
+      also: 'failed, last, latest, run, step, part, again, that, from, where it failed, where it stopped, where it left off, only',
       slots: { name },
       input: ({ name }) => ({ run: name }),
       answer: ({ workflow }) => ({ text: `${workflow} has started again, and reuses the results of its finished steps.` }),
@@ -184,20 +194,21 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.cancel',
       commands: ['workflow cancel'],
       examples: ['cancel the workflow {name}', 'cancel the {name} [workflow]'],
-      verbs: 'cancel, abort, stop, kill',
-      also: 'running, current, run, that is running',
+      verbs: 'cancel, abort, stop, kill, halt, terminate, call off, interrupt, end',
+      also: 'running, current, active, ongoing, run, that is running, in progress, that, this, stuck',
       slots: { name },
       input: ({ name }) => ({ run: name }),
       answer: ({ workflow }) => ({ text: `${workflow} is being cancelled.` }),
     }),
-    decision('approve', true),
-    decision('reject, deny', false),
+    decision('approve, sign off', true),
+    decision('reject, deny, decline, turn down', false),
     frame({
       method: 'workflows.remove',
       commands: ['workflow remove'],
       examples: ['remove the workflow {name}'],
-      verbs: 'remove, delete',
+      verbs: 'remove, delete, get rid of, drop',
       nouns: ['workflow'],
+      also: 'saved',
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ name }) => ({ text: `${name} is removed; \`robonet workflow restore ${name}\` brings it back.` }),
@@ -206,8 +217,9 @@ export const vocabulary: Vocabulary = {
       method: 'schedules',
       commands: ['schedule'],
       examples: ['(list|show [me]) [the|my] schedules', 'what is scheduled'],
-      nouns: ['schedule, recurring, planned'],
-      also: 'job, task, check, thing, run, next, upcoming, set up, active, coming up',
+      nouns: ['schedule, recurring, planned, cron job, upcoming, coming up, runs automatically, periodic, timer, runs tonight, runs tomorrow'],
+      precedes: true,
+      also: 'job, task, check, thing, stuff, action, run, next, set up, active, tonight, today, tomorrow, later, when, happen, reboot',
       input: () => ({}),
       answer: (schedules) => ({
         text: listing(

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { DEBOUNCE_MS } from '#agent/features/voice/client/button.ts';
 import { encodeWav } from '#agent/features/voice/audio/wav.ts';
 import { alsaConfiguration, Room } from '#test/kit/room.ts';
-import { type Manner, speak } from '#test/kit/speech.ts';
+import { type Manner, silence, speak } from '#test/kit/speech.ts';
 import type { RunningCommand } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
@@ -57,6 +57,8 @@ export class VoiceTerminal {
     const argv = ['robonet', 'voice', ...words, '--json'];
     const terminal = new VoiceTerminal(await host.start(argv, { keepInputOpen: true, timeoutMs: 600_000 }), room);
     await terminal.sees(words[0] === 'listen' ? 'silent' : 'paused');
+    // The listener ignores the greeting's echo for a moment, counted in frames of the microphone.
+    await room?.say(silence(1_000));
     return terminal;
   }
 
@@ -70,7 +72,8 @@ export class VoiceTerminal {
   }
 
   /** Returns the time at which the speech ended. */
-  async say(text: string, manner: Manner = {}): Promise<number> {
+  async say(text: string, manner: Manner = {}, afterMs = 0): Promise<number> {
+    if (afterMs > 0) await this.#room?.say(silence(afterMs));
     // Without the half second before and after the words.
     await this.#room?.say(speak(text, { voice: VOICE, snr: 60, ...manner }).subarray(8_000, -8_000));
     return performance.now();

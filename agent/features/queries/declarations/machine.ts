@@ -43,7 +43,7 @@ export const MACHINE_QUESTIONS = [
       ),
       generic:
         phrases(`status, state, condition, wrong, went wrong, gone wrong, should be aware of, should worry about, should be worried about, problem, issue, trouble, ok, okay, healthy, fine, alright, all right, good, well, normal, working properly, happy,
-        broken, going on, the matter, worry about, worried about, should know, should know about, need to know about, smoothly, behaving, shape, amiss, operational, functioning, stable, concern, fault`),
+        broken, going on, the matter, worry about, worried about, should know, should know about, need to know about, smoothly, behaving, shape, amiss, operational, functioning, stable, concern, fault, green, in order, hunky dory, peachy, dandy, worry, red flag`),
       adjectives: [
         {
           says: phrases(`unhealthy, in trouble, sick, have problem, has problem, with problem, having problem, have issue, has issue, with issue, having issue,
@@ -54,7 +54,7 @@ export const MACHINE_QUESTIONS = [
         },
       ],
       implied: phrases(
-        'check, checking, check on, check in on, check up on, tell me about, how is, how are, how about, overview, summary, stats, statistics, things, holding up, coping, faring, feeling, what is up, what is up with',
+        'check, checking, check on, check in on, check up on, tell me about, how is, how are, how about, overview, summary, stats, statistics, things, holding up, coping, faring, feeling, what is up, what is up with, rundown, situation, news, lowdown, sitrep, status report, status update, update on, getting on, getting along',
       ),
     },
   },

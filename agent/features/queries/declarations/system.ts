@@ -43,6 +43,6 @@ export const SYSTEM_QUESTIONS = [
     ],
     isPrivate: false,
     tookMsMax: 2 * SECOND,
-    speech: { nouns: phrases('address, ip, i p, ipv4, ipv6, mac address, local ip, local address') },
+    speech: { nouns: phrases('address, ip, i p, ipv4, ipv6, ip address, mac address, local ip, local address') },
   },
 ] as const satisfies readonly Question[];

@@ -46,7 +46,7 @@ export const WATCH_QUESTIONS = [
     tookMsMax: 60 * SECOND,
     speech: {
       nouns:
-        phrases(`security, secure, insecure, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
+        phrases(`security, secure, securely, insecure, hardened, security hole, security risk, weakness, vulnerability, vulnerabilities, vulnerable, failed login, failed login attempt, failed ssh login, failed ssh login attempt,
         package, outdated, setuid, setuid file, ssh setting, weak ssh setting, failed to log in, root login, password login, break in, break into, tried to break in, tried to break into, intrusion, world-writable, trying to log in, tried to log in, trying to break in, trying to get in, break-in attempt, login attempt, login failure, weak spot, weakness, security hole, security risk`),
       adjectives: [
         {

@@ -83,6 +83,18 @@ test('denoising lowers the noise and keeps the signal', () => {
   expect(difference(clean.subarray(9_000, 15_000), sine(500).subarray(1_000, 7_000))).toBeLessThan(600);
 });
 
+test('on a busy machine, late echo is not taken for speech, and a slow tone hides none', () => {
+  const hidden = (guard) => Array.from({ length: 200 }, () => guard.threshold(silence(20))).filter((threshold) => threshold !== undefined).length * 20;
+  const guard = new EchoGuard();
+  guard.start(sine(2_000));
+  guard.end('finished');
+  expect(hidden(guard)).toBe(2_300);
+  guard.start(sine(100), true);
+  expect(hidden(guard)).toBe(400);
+  guard.end('tone');
+  expect(hidden(guard)).toBe(0);
+});
+
 test('once the echo is measured, a louder voice interrupts and the echo does not', () => {
   const [guard, endpointer] = [new EchoGuard(), new Endpointer([10])];
   const hears = (samples) => {

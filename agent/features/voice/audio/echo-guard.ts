@@ -12,19 +12,24 @@ export class EchoGuard {
   #playedPeak = 0;
   #heardPeak = 0;
   #framesLeft = 0;
+  /** Frames of the sound that the microphone has not delivered yet. On a busy machine they arrive after the playback has ended. */
+  #framesDue = 0;
   #measures = false;
 
-  start(samples: Int16Array): void {
+  /** A tone invites speech, so it hides only its own length of the microphone's sound, however late the player ends. */
+  start(samples: Int16Array, isTone = false): void {
+    this.#framesDue = Math.ceil(samples.length / FRAME_SAMPLES);
+    this.#measures = false;
     this.#playedPeak = 1;
     for (let at = 0; at + FRAME_SAMPLES <= samples.length; at += FRAME_SAMPLES)
       this.#playedPeak = Math.max(this.#playedPeak, levelOf(samples.subarray(at, at + FRAME_SAMPLES)));
     this.#heardPeak = 0;
-    this.#framesLeft = Infinity;
+    this.#framesLeft = isTone ? this.#framesDue + TAIL_FRAMES : Infinity;
   }
 
   /** After an interruption the user is speaking, so there is no tail and no measurement. */
   end(how: 'finished' | 'tone' | 'interrupted'): void {
-    this.#framesLeft = { finished: TAIL_FRAMES, tone: TAIL_FRAMES / 3, interrupted: 0 }[how];
+    this.#framesLeft = { finished: this.#framesDue + TAIL_FRAMES, tone: Math.min(this.#framesLeft, this.#framesDue + TAIL_FRAMES / 3), interrupted: 0 }[how];
     this.#measures = how === 'finished';
   }
 
@@ -39,6 +44,7 @@ export class EchoGuard {
     const threshold = ECHO_MARGIN * this.#coupling * this.#playedPeak;
     this.#heardPeak = Math.max(this.#heardPeak, levelOf(frame));
     this.#framesLeft -= 1;
+    this.#framesDue = Math.max(0, this.#framesDue - 1);
     if (this.#framesLeft === 0 && this.#measures) this.#coupling = this.#heardPeak / this.#playedPeak;
     return threshold;
   }

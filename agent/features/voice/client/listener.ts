@@ -5,6 +5,7 @@ import { printable } from '#core/terminal/table.ts';
 import { record } from '../audio/alsa.ts';
 import { Endpointer, type Utterance } from '../audio/endpointer.ts';
 import { CONFIDENCE_LIMITS } from '../dialogue/machine.ts';
+import { cleaned } from '../dialogue/phrasebook.ts';
 import { watchButton } from './button.ts';
 import { Session, type Surroundings } from './session.ts';
 import { Speaker } from './speaker.ts';
@@ -15,7 +16,7 @@ const POLL_MS = 2_000;
 const REFRESH_MS = 6_000;
 /** Interruptions are single words, so they end after a short pause. */
 const INTERRUPTION_PAUSE_MS = 400;
-/** Utterances that may wait while one is handled. */
+/** Overheard utterances that may wait while one is handled. Speech after a key press or the wake phrase always waits its turn. */
 const BACKLOG_MAX = 2;
 /** After this many utterances in a row that were not understood, the wake phrase is needed again. They may come from a television. */
 const MISSES_MAX = 3;
@@ -130,8 +131,8 @@ export class Listener {
     } else if (this.#isInterrupting && !this.#endpointer.isInUtterance) {
       this.#isInterrupting = false;
       this.#enqueue(() => this.#onInterruption(utterance));
-    } else if (utterance !== undefined && this.#backlog < BACKLOG_MAX) this.#onUtterance(utterance);
-    else if (utterance !== undefined && this.#isAwake) this.#session.announce({ kind: 'not-understood', parts: [this.#session.messages.busy] });
+    } else if (utterance !== undefined && (this.#isAwake || this.#backlog < BACKLOG_MAX)) this.#onUtterance(utterance);
+    else if (utterance !== undefined) this.#context.output.note(this.#session.messages.busy);
   }
 
   #onUtterance(utterance: Utterance): void {
@@ -153,25 +154,29 @@ export class Listener {
   async #onOverheard(utterance: Utterance): Promise<void> {
     if (utterance.kind === 'too-long') return;
     const { phrasebook, settings } = this.#session.surroundings;
-    const allowsFollowUp = performance.now() - this.#promptedAt < settings.timeLimitMs;
-    const heard = await this.#session.recognize(utterance.samples, phrasebook.wakeGrammar(allowsFollowUp), this.#wasUnavailable);
+    const { pages, last } = this.#session.state;
+    const isRecent = performance.now() - this.#promptedAt < settings.timeLimitMs;
+    // Any short sound can pass for one of these words, so they count only if there is something to say.
+    const followUps = (['more', 'repeat'] as const).filter((command) => isRecent && (command === 'more' ? pages.length > 0 : last !== null));
+    const heard = await this.#session.recognize(utterance.samples, phrasebook.wakeGrammar(followUps), this.#wasUnavailable);
     this.#wasUnavailable = heard === undefined;
     if (heard === undefined) return;
     const { wake } = CONFIDENCE_LIMITS[settings.strictness];
     const text = phrasebook.afterWakePhrase(heard.text);
     if (text === undefined) {
       const command = phrasebook.requestsIn(heard.text)[0]?.command;
-      if (allowsFollowUp && heard.confidence >= wake && (command === 'more' || command === 'repeat')) await this.#session.accept(heard);
+      if (heard.confidence >= wake && followUps.some((one) => one === command)) await this.#session.accept(heard);
     } else if (heard.prefixConfidence >= wake) await (text === '' ? this.#wake() : this.#session.accept({ ...heard, text }));
   }
 
   /** Only control words and choices can interrupt. The challenge words cannot, so the speaker's own sound never confirms a change. */
   async #onInterruption(utterance: Utterance | undefined): Promise<void> {
     const { phrasebook, settings } = this.#session.surroundings;
-    const kind = this.#session.state.pending?.kind;
-    const grammar = phrasebook.interruptionGrammar(kind === 'choice');
+    const { pending, pages } = this.#session.state;
+    const grammar = phrasebook.interruptionGrammar(pending?.kind === 'choice', pages.length > 0);
     const heard = utterance?.kind === 'speech' ? await this.#session.recognize(utterance.samples, grammar, true) : undefined;
-    if (heard !== undefined && heard.confidence >= CONFIDENCE_LIMITS[settings.strictness].unclear && phrasebook.isInterruption(heard.text, kind === 'choice'))
+    // An engine without a grammar can return anything.
+    if (heard !== undefined && heard.confidence >= CONFIDENCE_LIMITS[settings.strictness].unclear && grammar.templates.includes(cleaned(heard.text)))
       return this.#session.accept(heard);
     this.#speaker.echo.falseAlarm();
     this.#speaker.resume();
@@ -192,7 +197,12 @@ export class Listener {
     const isStale = now - this.#refreshedAt >= REFRESH_MS;
     if (isStale) this.#refreshedAt = now;
     (isStale ? this.#session.refresh() : Promise.resolve())
-      .then(() => this.#session.announceNews(() => this.#speaker.untilSilent()))
+      .then(() =>
+        this.#session.announceNews(
+          () => this.#speaker.untilSilent(),
+          () => this.#isAwake || this.#backlog > 0,
+        ),
+      )
       .catch(this.#ended.reject)
       .finally(() => {
         this.#isPolling = false;

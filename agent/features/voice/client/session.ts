@@ -14,6 +14,7 @@ import { tone } from '../audio/tones.ts';
 import type { Grammar } from '../common/grammar.ts';
 import type { UserSettings } from '../common/settings.ts';
 import { type CommandName, COMMANDS, WORDS } from '../dialogue/command-table.ts';
+import { chooseTranscript } from '../dialogue/free-speech.ts';
 import { CONFIDENCE_LIMITS, type Effect, type Event, INITIAL_STATE, requestLabel, type State, step } from '../dialogue/machine.ts';
 import { MESSAGES, type Messages } from '../dialogue/messages.ts';
 import { Phrasebook } from '../dialogue/phrasebook.ts';
@@ -114,8 +115,16 @@ export class Session {
     }
   }
 
-  async accept(heard: Heard): Promise<void> {
-    const isUnclear = heard.confidence < CONFIDENCE_LIMITS[this.surroundings.settings.strictness].unclear;
+  async accept(decoded: Heard): Promise<void> {
+    const { phrasebook, settings } = this.surroundings;
+    const isQuestion = async (sentence: string): Promise<boolean> => {
+      const plan = await unlessFault(this.#client.call('language.plan', { sentence }, { signal: this.#context.signal }));
+      return plan?.kind === 'plan' && !plan.needsConfirmation;
+    };
+    const { doubted, ...chosen } = await chooseTranscript(decoded, { phrasebook, settings, isQuestion, doubted: this.state.doubted });
+    const heard = { ...decoded, ...chosen };
+    this.state = { ...this.state, doubted };
+    const isUnclear = heard.confidence < CONFIDENCE_LIMITS[settings.strictness].unclear;
     this.#heard = isUnclear ? { ...heard, text: '' } : heard;
     this.#context.output.line(printable(`heard:  ${this.#heard.text || '(unclear)'}`));
     await this.dispatch({ type: 'heard', text: heard.text, confidence: heard.confidence });
@@ -144,17 +153,18 @@ export class Session {
   }
 
   /** Announces an alert, or the end of a request that the user made. `untilSpoken` resolves when the speaker is silent again. */
-  async announceNews(untilSpoken: () => Promise<void>): Promise<void> {
+  async announceNews(untilSpoken: () => Promise<void>, isAddressed = (): boolean => false): Promise<void> {
     const { signal } = this.#context;
+    const isBusy = (): boolean => this.state.pending !== null || isAddressed();
     for (const request of this.#followed) {
       const view = await unlessFault(this.#client.call('request', { request }, { signal }));
-      if (view === undefined || isPending(view) || this.state.pending !== null) continue;
+      if (view === undefined || isPending(view) || isBusy()) continue;
       this.#followed.delete(request);
       this.announce({ kind: 'notice', parts: [inEnglish(view.what), ...progressOf(view, this.messages)] });
     }
     const claimed = await unlessFault(this.#client.call('voice.claim-alert', {}, { signal }));
-    // The claim expires if a question was asked meanwhile.
-    if (claimed == null || this.state.pending !== null) return;
+    // The claim expires if the user has begun a request meanwhile.
+    if (claimed == null || isBusy()) return;
     const { severity, summary } = claimed.alert;
     await this.dispatch({ type: 'reply', reply: { kind: severity, parts: [this.messages.severity[severity], inEnglish(summary)] } });
     await untilSpoken();

@@ -80,7 +80,7 @@ export class Speaker {
   async #play(samples: Int16Array, isSpeech: boolean, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     this.#current = { samples, isSpeech, startedAt: performance.now() };
-    this.echo.start(samples);
+    this.echo.start(samples, !isSpeech);
     if (isSpeech) this.#events.onSpeech?.('speaking');
     try {
       await play(this.#device, samples, signal);

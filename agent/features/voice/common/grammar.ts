@@ -17,11 +17,12 @@ export const grammar = z.object({
   lists: z.record(z.string().regex(/^[a-z0-9]+$/), z.array(phrase.max(200)).min(1).max(2_000).readonly()),
   prefix: phrase.optional().describe('comes before any template, or alone'),
   unprefixed: z.array(phrase).max(50).readonly().optional().describe('phrases that need no prefix'),
+  words: z.array(phrase.max(40)).max(5_000).readonly().optional().describe('further words; with them, the speech is also decoded in free word order'),
 });
 export type Grammar = z.output<typeof grammar>;
 
 /** Words and choices between sequences. An optional part has an empty sequence among its choices. */
-type Sequence = readonly (string | readonly Sequence[])[];
+export type Sequence = readonly (string | readonly Sequence[])[];
 
 /** Lower-case words without accents or punctuation. */
 export function plainWords(text: string): string {
@@ -61,13 +62,31 @@ export function nextWords({ templates, lists }: Grammar, chosen: readonly string
   return [...new Set(rests.map(([first]) => (typeof first === 'string' ? first : '')))].sort();
 }
 
+/** For each word, those that may follow it. `<s>` is the start of a sentence, and `</s>` its end. */
+export function successorsOf({ templates, lists, prefix }: Grammar): Map<string, Set<string>> {
+  const successors = new Map<string, Set<string>>();
+  const link = (before: ReadonlySet<string>, word: string): ReadonlySet<string> => {
+    for (const previous of before) successors.set(previous, (successors.get(previous) ?? new Set<string>()).add(word));
+    return new Set([word]);
+  };
+  const lastWords = (sequence: Sequence, before: ReadonlySet<string>): ReadonlySet<string> =>
+    sequence.reduce<ReadonlySet<string>>(
+      (previous, part) =>
+        typeof part === 'string' ? part.split(' ').reduce(link, previous) : new Set(part.flatMap((choice) => [...lastWords(choice, previous)])),
+      before,
+    );
+  const start = lastWords(prefix === undefined ? [] : [prefix], new Set(['<s>']));
+  for (const template of templates) link(lastWords(parse(template, lists), start), '</s>');
+  return successors;
+}
+
 /** Equivalent sequences that each begin with a word or are empty. */
 function expand(sequence: Sequence): Sequence[] {
   const [first, ...rest] = sequence;
   return first === undefined || typeof first === 'string' ? [sequence] : first.flatMap((choice) => expand([...choice, ...rest]));
 }
 
-function parse(template: string, lists: Grammar['lists']): Sequence {
+export function parse(template: string, lists: Grammar['lists']): Sequence {
   const tokens = template.match(/\{\w+\}|[()[\]|]|[a-z0-9']+/g) ?? [];
   const choices = (): Sequence[] => {
     const found: Sequence[] = [];

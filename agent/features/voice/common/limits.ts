@@ -9,6 +9,8 @@ export const VOICE_LIMITS = {
   engineMsMax: 30_000,
   /** Silence from a node that runs a speech engine, after which the next node is tried. */
   nodeSilenceMsMax: 2_000,
+  /** The same for the last node that could do it, which may only be slow. */
+  lastNodeSilenceMsMax: 15_000,
   /** Engine runs at a time on one node. Further requests go to the next node. */
   concurrentRunsMax: 4,
   /** Text that is spoken at once. The caption shows the rest. */

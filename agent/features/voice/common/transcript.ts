@@ -6,5 +6,9 @@ export const transcript = z.object({
   text: z.string().max(2_000),
   confidence: confidence.describe('1 from engines that report none'),
   prefixConfidence: confidence.describe("of the grammar's prefix"),
+  free: z
+    .object({ text: z.string().max(2_000), confidence })
+    .optional()
+    .describe("the best sequence of the grammar's words in any order, if it differs"),
 });
 export type Transcript = z.output<typeof transcript>;

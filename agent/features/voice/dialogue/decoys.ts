@@ -6,14 +6,16 @@ interface Decoys {
   readonly negations: string;
   /** Templates of everyday talk, above all such as sounds like an order. */
   readonly talk: readonly string[];
+  /** Common words, for the decoding in free word order. */
+  readonly words: string;
 }
 
 export const DECOYS: Readonly<Record<Language, Decoys>> = {
   en: {
     negations:
-      "don't | do not | please don't | never | no need to | i did not say | i don't want to | (should | can | did) (i | we) | did you | why did you | how do i | when did you",
+      "don't | do not | please don't | never | no need to | i did not say | i don't want to | (should | can | did) (i | we) | did you | why did you | how do i | when did you | who | why | they | she | did | should | (i | we | you) (can't | won't | shouldn't | must not | didn't)",
     talk: [
-      '(turn | switch) (on | off | up | down) the (light | lights | music | radio | television | heating | oven | volume)',
+      '(turn | switch) (on | off | up | down) the [kitchen | bedroom | office | garage] (light | lights | music | radio | television | heating | oven | volume)',
       '(shut | close | open | lock) the (door | window | fridge | gate)',
       '(shut up | sit down | calm down | slow down | come down | lie down | hurry up | wake up | get up | show off | hang on | hold on | never mind | nothing | not now)',
       '(hello | good morning | good night | goodbye | thank you | thanks | see you later | how are you | excuse me | i love you | oh no | all right then)',
@@ -23,9 +25,21 @@ export const DECOYS: Readonly<Record<Language, Decoys>> = {
       '(i | we | you | they) (am | are | was | were | will be) (going | coming | leaving | tired | hungry | late | back) [home | out | now | soon]',
       '(the power (is | was | went) (off | out) | the (robot | reboot | restart | update | shutdown) (is | was) (done | fine | slow))',
     ],
+    words: `about after again air alone always am an animal another answer any around ask asleep aunt away baby bag ball bath because bed been before best better big bike bill birthday black blue boat
+      book boots both box boy bread breakfast bring brother bus busy but buy cake came can't car cat chair child children city class clean clock clothes coat coffee cold come cook could couldn't cup
+      dare day dear didn't dinner doctor doesn't dog done drink drive early eat egg enough evening ever eye face family far father feel feet film find finish fire fish floor food forget forgot
+      friday friend front fun game garden gave get girl give glass go goes gone got grandma great green ground had hair hall hand happy hasn't haven't he head hear heard help her here him his
+      hold holiday home hope horse house how hurt i'd i'll i'm i've idea isn't it it's keep kettle kids kind knew know last late laugh leave left let let's letter life little live look lost
+      lot love lovely lunch made make man many maybe mean meeting milk mind monday money more morning mother move much must name near need needs neither new next nice night nobody nor nothing off
+      old once only or other our out own paper park party people phone photo picture piece place plane play pretty put question quick quite rain rather read ready really red remember rest road room
+      said sale same saturday saw say school sea see seen she shoes shop shouldn't sing sister sit sleep small snow so some song soon sorry speak stairs stand stay story street sun sunday sure table
+      take talk tea tell than that that's their them then there there's these they thing think this those thought through time today together told tomorrow tonight too took town train tree tried try
+      under until us very visit wait walk wall want wanted warm wash wasn't watch water way we we're weather week well went what's where while white who why wife will wish with without woman won't word
+      work world would wouldn't write wrote year yellow yes you're young your`,
   },
   es: {
     negations: 'no | nunca | no quiero | no hay que',
     talk: ['(apaga | enciende) la (luz | tele | radio)', '(hola | buenos dias | buenas noches | gracias | hasta luego | que hora es | cierra la puerta)'],
+    words: '',
   },
 };

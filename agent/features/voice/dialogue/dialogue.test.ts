@@ -65,7 +65,7 @@ describe('transcripts', () => {
   test('any node names and phrases give a valid grammar', () => {
     const property = fc.property(fc.array(fc.string({ maxLength: 12 })), fc.string(), fc.string(), (names, phrase, text) => {
       const book = new Phrasebook({ ...contextOf().settings, phrases: [{ phrase, meaning: 'status' }] }, names, SENTENCES);
-      expect(grammar.safeParse(book.wakeGrammar(true)).error).toBeUndefined();
+      expect(grammar.safeParse(book.wakeGrammar(['more', 'repeat'])).error).toBeUndefined();
       expect(book.requestsIn(text).length).toBeLessThanOrEqual(3);
     });
     fc.assert(property, { seed: 1, numRuns: 40 });

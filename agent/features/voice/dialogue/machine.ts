@@ -40,6 +40,8 @@ export interface State<Action> {
   readonly lastChallenge: readonly string[];
   /** The sentence that a correction applies to. */
   readonly lastSentence?: string | undefined;
+  /** The order of the last utterance, if it was rejected as doubtful. */
+  readonly doubted?: string | undefined;
 }
 
 export const INITIAL_STATE: State<never> = { pending: null, last: null, pages: [], lastChallenge: [] };

@@ -19,7 +19,9 @@ export function spokenForms(names: readonly string[], reserved: ReadonlySet<stri
   }
   for (const { name, form } of spoken) {
     const similar = spoken.filter((other) => other.name !== name && soundAlike(form, other.form)).map((other) => other.name);
-    for (const variant of [form, form.replaceAll(/\b0+(?=\d)/g, '')]) forms.set(variant, [name, ...similar].slice(0, CHOICES_MAX));
+    // People call pi-attic "the attic pi".
+    for (const variant of [form, form.replaceAll(/\b0+(?=\d)/g, ''), form.replace(/^pi ([a-z]+)$/, '$1 pi')])
+      forms.set(variant, [name, ...similar].slice(0, CHOICES_MAX));
   }
   return forms;
 }

@@ -9,7 +9,8 @@ import { spokenForms, withNamesBySound } from './node-names.ts';
 export type Reaction = 'yes' | 'no' | 1 | 2 | 3;
 
 const HESITATIONS = /\b(?:u+[mh]+|erm?|e+h+m*|please|por favor)\b/g;
-const INTERRUPTIONS: readonly CommandName[] = ['stop', 'repeat', 'slower', 'faster', 'more'];
+const INTERRUPTIONS: readonly CommandName[] = ['stop', 'repeat', 'slower', 'faster'];
+const POLITE = 'please | (can | could | would) you [please]';
 
 export class Phrasebook {
   readonly #settings: UserSettings;
@@ -20,6 +21,8 @@ export class Phrasebook {
   readonly menu: NonNullable<SpeechGrammar['menu']>;
   /** The templates of `sentences` that change something. */
   readonly #orders: readonly string[];
+  /** For decoding in free word order. Undefined in languages without sentences. */
+  readonly #freeWords: readonly string[] | undefined;
 
   constructor(settings: UserSettings, nodes: readonly string[], sentences: SpeechGrammar) {
     this.#settings = settings;
@@ -38,6 +41,8 @@ export class Phrasebook {
       .filter(({ template }) => listsIn(template).every((name) => name in lists));
     this.sentences = { templates: templates.map(({ template }) => template), lists };
     this.#orders = templates.filter(({ changes }) => changes).map(({ template }) => template);
+    const { words } = DECOYS[settings.language];
+    this.#freeWords = templates.length === 0 ? undefined : [...new Set([...(sentences.words ?? []), ...words.split(/\s+/)])];
     this.menu = settings.language === 'en' ? (sentences.menu ?? []) : [];
   }
 
@@ -59,7 +64,7 @@ export class Phrasebook {
         `(${inGroup('change')}) [${changed}]`,
         ...node.map((name) => `${name} (${inGroup('change')})`),
         `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
-        ...(this.#orders.length > 0 ? [`(don't | do not | never) (${either(this.#orders)})`] : []),
+        ...(this.#orders.length > 0 ? [`(${negations} | ${POLITE}) (${either(this.#orders)}) [please]`] : []),
         ...talk,
         inGroup('approval', 'setting', 'control'),
         ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
@@ -71,11 +76,12 @@ export class Phrasebook {
   /** After push-to-talk, the wake phrase is optional. */
   directGrammar(): Grammar {
     const { templates, lists } = this.#requestGrammar();
-    return { templates: [`[${this.#words.wake}] (${templates.join(' | ')})`], lists };
+    return { templates: [`[${this.#words.wake}] (${templates.join(' | ')})`], lists, words: this.#freeWords };
   }
 
-  wakeGrammar(allowsFollowUp: boolean): Grammar {
-    return { ...this.#requestGrammar(), prefix: this.#words.wake, unprefixed: allowsFollowUp ? this.#phrases(['more', 'repeat']) : [] };
+  /** `followUps` need no wake phrase. */
+  wakeGrammar(followUps: readonly CommandName[] = []): Grammar {
+    return { ...this.#requestGrammar(), prefix: this.#words.wake, unprefixed: this.#phrases(followUps), words: this.#freeWords };
   }
 
   choiceGrammar(): Grammar {
@@ -83,13 +89,11 @@ export class Phrasebook {
     return { templates: [...templates, ...this.#reactions()], lists };
   }
 
-  interruptionGrammar(isChoosing: boolean): Grammar {
-    return { templates: [...this.#phrases(INTERRUPTIONS), ...(isChoosing ? this.#reactions() : this.#words.no)], lists: {} };
-  }
-
-  /** An engine without a grammar can return anything. */
-  isInterruption(text: string, isChoosing: boolean): boolean {
-    return this.interruptionGrammar(isChoosing).templates.includes(cleaned(text));
+  interruptionGrammar(isChoosing: boolean, hasMore: boolean): Grammar {
+    return {
+      templates: [...this.#phrases(hasMore ? [...INTERRUPTIONS, 'more'] : INTERRUPTIONS), ...(isChoosing ? this.#reactions() : this.#words.no)],
+      lists: {},
+    };
   }
 
   /** Has every challenge word, so that a recording of another challenge is heard as what it is. */
@@ -121,9 +125,13 @@ export class Phrasebook {
     return !nodes.includes(ALL_NODES) || this.#words.allExplicitly.includes(form ?? '');
   }
 
+  isPersonalPhrase(text: string): boolean {
+    return this.#settings.phrases.some(({ phrase }) => cleaned(phrase) === cleaned(text));
+  }
+
   isOrder(request: Request): boolean {
     if (request.command !== 'sentence') return COMMANDS[request.command].group === 'change' || ['acknowledge', 'approve', 'deny'].includes(request.command);
-    const said = cleaned(request.text);
+    const said = cleaned(request.text).replace(/^(can|could|would) you /, '');
     const orders = { templates: this.#orders, lists: this.sentences.lists };
     const verbs = [...nextWords(orders, []), ...this.#phrases(COMMAND_NAMES.filter((name) => COMMANDS[name].group === 'change'))];
     return accepts(orders, said) || (!accepts(this.sentences, said) && verbs.some((verb) => !this.#forms.has(verb) && `${said} `.startsWith(`${verb} `)));
@@ -131,7 +139,7 @@ export class Phrasebook {
 
   #bySound(text: string): string {
     const { lists } = this.sentences;
-    const known = new Set(wordsOf({ templates: this.#requestGrammar().templates, lists: {} }));
+    const known = new Set([...wordsOf({ templates: this.#requestGrammar().templates, lists: {} }), ...(this.#freeWords ?? [])]);
     return withNamesBySound(text, wordsOf({ templates: [], lists }), (word) => known.has(word));
   }
 

@@ -1,11 +1,13 @@
-/** Recognition with Debian's pocketsphinx. A grammar forces any sound into a sentence, so a free phone decoding supplies the confidence. */
+/** Recognition with Debian's pocketsphinx. A grammar forces any sound into a sentence, so a decoding into phones supplies the confidence. */
 import { inputPath, OUTPUT } from '#agent/platform/workloads/filter.ts';
 import { denoise } from '../audio/denoise.ts';
 import { clip, toBytes } from '../audio/pcm.ts';
-import { type Grammar, toJsgf, wordsOf } from '../common/grammar.ts';
+import { type Grammar, wordsOf } from '../common/grammar.ts';
 import type { Language } from '../common/settings.ts';
 import type { Transcript } from '../common/transcript.ts';
+import { toFsg } from './finite-state.ts';
 import { MODEL_FOLDER } from './installed.ts';
+import { toArpa } from './language-model.ts';
 import { runProgram } from './program.ts';
 import { dictionaryOf } from './pronunciation.ts';
 
@@ -17,7 +19,8 @@ const [AUDIO, CONTROL, DICTIONARY, FILLER_DICTIONARY, GRAMMAR] = [0, 1, 2, 3, 4]
 const COMMON_OPTIONS =
   `-hmm ${MODEL_FOLDER}/en-us -adcin yes -cepdir / -ctl ${CONTROL} -dict ${DICTIONARY} -fdict ${FILLER_DICTIONARY} -hypseg ${OUTPUT} ` +
   '-remove_silence no -compallsen yes -frate 85';
-const GRAMMAR_OPTIONS = `-jsgf ${GRAMMAR} -bestpath no -beam 1e-80 -pbeam 1e-80 -wbeam 1e-60 -fillprob 1e-3 -silprob 0.1`;
+const GRAMMAR_OPTIONS = `-fsg ${GRAMMAR} -bestpath no -beam 1e-80 -pbeam 1e-80 -wbeam 1e-60 -fillprob 1e-3 -silprob 0.1`;
+const FREE_OPTIONS = `-lm ${GRAMMAR} -fwdflat no -bestpath no -lw 9 -beam 1e-60 -pbeam 1e-60 -wbeam 1e-40 -fillprob 1e-3 -silprob 0.1`;
 const PHONE_OPTIONS = `-allphone ${MODEL_FOLDER}/en-us-phone.lm.bin -allphone_ci yes -lw 2`;
 
 const PEAK = 16_000;
@@ -26,6 +29,14 @@ const DITHER = 20;
 /** The loss of score per frame at which the confidence reaches 0. Spanish fits the English acoustic model less well. */
 const LOSS_MAX: Readonly<Record<Language, number>> = { en: 60, es: 80 };
 const SCORED_FRAMES_MIN = 20;
+/** Below this, speech that needs a prefix is meant for someone else, and is not decoded further. */
+const PREFIX_CONFIDENCE_MIN = 0.45;
+/** From here on, a sentence of the grammar needs no second decoding. */
+const CERTAIN = 0.9;
+/** A listener alternates between a few grammars. */
+const CACHED_GRAMMARS_MAX = 4;
+
+const compiled = new Map<string, { readonly fsg: string; arpa?: string }>();
 
 interface Segment {
   readonly word: string;
@@ -35,19 +46,40 @@ interface Segment {
 }
 
 export async function recognize(samples: Int16Array, grammar: Grammar, language: Language, signal: AbortSignal): Promise<Transcript> {
-  const inputs = [toBytes(prepare(samples)), `${AUDIO}\n`, await dictionaryOf(wordsOf(grammar), language, signal), FILLERS, toJsgf(grammar)];
-  const decode = async (options: string): Promise<Segment[]> =>
-    segmentsOf((await runProgram('pocketsphinx_batch', ['-cepext', '', ...`${COMMON_OPTIONS} ${options}`.split(' ')], inputs, signal)).toString());
-  const [path, phones] = await Promise.all([decode(GRAMMAR_OPTIONS), decode(PHONE_OPTIONS)]);
+  const audio = toBytes(prepare(samples));
+  const decode = async (options: string, words: readonly string[], model: string): Promise<Segment[]> => {
+    const inputs = [audio, `${AUDIO}\n`, await dictionaryOf(words, language, signal), FILLERS, model];
+    return segmentsOf((await runProgram('pocketsphinx_batch', ['-cepext', '', ...`${COMMON_OPTIONS} ${options}`.split(' ')], inputs, signal)).toString());
+  };
+  const { prefix = '', words: further } = grammar;
+  const models = modelsOf(grammar);
+  const [path, phones] = await Promise.all([decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg), decode(PHONE_OPTIONS, ['a'], '')]);
+  const heard = transcriptOf(path, phones, prefix, LOSS_MAX[language]);
+  const isRequest = prefix === '' || (heard.prefixConfidence >= PREFIX_CONFIDENCE_MIN && heard.text !== prefix);
+  if (further === undefined || !isRequest || heard.confidence >= CERTAIN) return heard;
+  const free = await decode(FREE_OPTIONS, [...new Set([...wordsOf(grammar), ...further])], (models.arpa ??= toArpa(grammar)));
+  const { text, confidence } = transcriptOf(free, phones, prefix, LOSS_MAX[language]);
+  return text === '' || text === heard.text ? heard : { ...heard, free: { text, confidence } };
+}
+
+function modelsOf(grammar: Grammar): { readonly fsg: string; arpa?: string } {
+  const key = JSON.stringify(grammar);
+  const models = compiled.get(key) ?? { fsg: toFsg(grammar) };
+  if (!compiled.has(key) && compiled.size >= CACHED_GRAMMARS_MAX) compiled.clear();
+  compiled.set(key, models);
+  return models;
+}
+
+function transcriptOf(path: readonly Segment[], phones: readonly Segment[], prefix: string, lossMax: number): Transcript {
   const words = path.filter(isWord);
   if (words.length === 0) return { text: '', confidence: 0, prefixConfidence: 0 };
   const text = words.map(({ word }) => word).join(' ');
-  const prefix = grammar.prefix !== undefined && text.startsWith(grammar.prefix) ? words.slice(0, grammar.prefix.split(' ').length) : [];
-  const prefixEnd = prefix.at(-1)?.end ?? 0;
+  const prefixWords = prefix !== '' && text.startsWith(prefix) ? words.slice(0, prefix.split(' ').length) : [];
+  const prefixEnd = prefixWords.at(-1)?.end ?? 0;
   return {
     text,
-    confidence: confidenceOf(path, phones, prefix.length < words.length ? prefixEnd : 0, Infinity, LOSS_MAX[language]),
-    prefixConfidence: prefix.length === 0 ? 0 : confidenceOf(path, phones, 0, prefixEnd, LOSS_MAX[language]),
+    confidence: confidenceOf(path, phones, prefixWords.length < words.length ? prefixEnd : 0, Infinity, lossMax),
+    prefixConfidence: prefixWords.length === 0 ? 0 : confidenceOf(path, phones, 0, prefixEnd, lossMax),
   };
 }
 

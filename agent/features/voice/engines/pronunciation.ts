@@ -27,6 +27,7 @@ const PHONES: Readonly<Record<Language, readonly ReadonlyMap<string, string>[]>>
 /** Words that neither source says as people do. */
 const OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   'en robo': ['R OW B OW'],
+  'en wiki': ['W IH K IY'],
   'en nas': ['N AE S', 'N AE Z', 'N AA Z'],
 };
 
@@ -37,8 +38,10 @@ export async function dictionaryOf(words: readonly string[], language: Language,
   const missing = (): string[] => words.filter((word) => known.get(word)?.length === 0);
   if (language === 'en' && missing().length > 0) {
     const dictionary = await readFile(`${MODEL_FOLDER}/cmudict-en-us.dict`, 'latin1');
-    const entries = new RegExp(`^(${missing().join('|')})(?:\\(\\d\\))? (.+)`, 'gm');
-    for (const [, word = '', phones = ''] of dictionary.matchAll(entries)) known.set(word, [...(known.get(word) ?? []), phones]);
+    const wanted = new Set(missing());
+    for (const [, word = '', phones = ''] of dictionary.matchAll(/^([^ (\n]+)(?:\(\d\))? (.+)/gm))
+      // A slice would keep the whole file in memory.
+      if (wanted.has(word)) known.set(word, [...(known.get(word) ?? []), phones.split(' ').join(' ')]);
   }
   const rest = missing();
   if (rest.length > 0) {

@@ -1,0 +1,134 @@
+/** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
+import type { ServiceView } from '#agent/features/services/contract.ts';
+import { listing, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import { ABOUT_LOGS, ABOUT_STATE, type Answer, commandFrame, frame, LOG_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+
+const APPS = 'app, application, stack, compose app, compose stack, compose project, docker app';
+
+const isApp = ({ spec }: ServiceView): boolean => spec.containers !== undefined;
+const containersOf = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
+const appsOf = async (api: ApiCaller): Promise<readonly ServiceView[]> => (await api.call('services.list', {})).filter(isApp);
+
+const APP: NameType = { nouns: `${APPS}, service`, list: async (api) => (await appsOf(api)).map(({ name }) => name), takesPrecedence: true };
+const CONTAINER: NameType = {
+  nouns: 'container',
+  list: async (api) => [...new Set((await appsOf(api)).map(containersOf).flatMap((names) => (names.length > 1 ? names : [])))],
+  aliases: (name) => (/^(db|postgres|mysql|mariadb)$/.test(name) ? ['database'] : []),
+};
+const app = { type: APP, isRequired: true } as const;
+const container = { type: CONTAINER, isRequired: true } as const;
+
+function overview(all: readonly ServiceView[], { node }: { readonly node: string | undefined }): Answer {
+  const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
+  const [apps, others] = [services.filter(isApp), services.filter((service) => !isApp(service))];
+  const withState = ({ name, state }: ServiceView): string => `${name} (${state})`;
+  const rest = others.length === 0 ? '' : ` Services without containers: ${listOf(others.map(withState))}.`;
+  return {
+    text:
+      (node === undefined ? '' : `On ${node}: `) +
+      listing('app', apps.toSorted((a, b) => Number(a.state === 'healthy') - Number(b.state === 'healthy')).map(withState)) +
+      rest,
+    rows: apps.map((one) => ({
+      app: one.name,
+      state: one.state,
+      nodes: one.replicas.map(({ node }) => node).join(', '),
+      containers: containersOf(one).join(', '),
+      link: one.links?.[0] ?? null,
+    })),
+  };
+}
+
+export const vocabulary: Vocabulary = {
+  topic: 'apps',
+  frames: [
+    frame({
+      method: 'services.list',
+      commands: ['app list'],
+      examples: [
+        '(list|show [me]) [the|all|my] apps [on {node}]',
+        '(what|which) apps are (running|deployed)',
+        'are [all] [the|my] apps (running|healthy|okay)',
+      ],
+      nouns: [`${APPS}, container, docker container, docker ps, compose ps`],
+      also: `${ABOUT_STATE}, deployed, installed, hosted, self-hosted, set up, docker, podman, compose, restarting, exited`,
+      precedes: true,
+      slots: { node: { type: 'node' } },
+      input: () => ({}),
+      answer: overview,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['app list'],
+      examples: ['list the containers of {app}'],
+      nouns: ['container'],
+      also: `${ABOUT_STATE}, make up, part of`,
+      slots: { app, container: { type: CONTAINER } },
+      input: ({ app }) => ({ name: app }),
+      answer: ([found], { app }) => {
+        const rows = (found?.replicas ?? []).flatMap(({ node, containers = [] }) => containers.map(({ name, state }) => ({ container: name, node, state })));
+        const states = listOf(rows.map(({ container, node, state }) => `${container} is ${state} on ${node}`));
+        return { text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`, rows };
+      },
+    }),
+    frame({
+      method: 'services.logs',
+      isStream: true,
+      commands: ['app logs'],
+      examples: ['logs of the container {container} of {app}'],
+      nouns: [LOG_WORDS],
+      also: ABOUT_LOGS,
+      slots: { app, container, lines: { type: 'number' } },
+      input: ({ app, container, lines }) => ({ name: app, container, lines }),
+      answer: (all, { container }) => {
+        const lines = all.filter(({ isError }) => !isError);
+        const last = lines.at(-1);
+        const unread = unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node));
+        return {
+          text: (last === undefined ? `${container} has printed nothing.` : `${container} last printed: ${last.text}`) + unread,
+          rows: lines.map(({ at, text }) => ({ time: momentWords(at), text })),
+        };
+      },
+    }),
+    frame({
+      method: 'services.restart-container',
+      commands: ['app restart'],
+      examples: ['restart the container {container} of {app}'],
+      verbs: 'restart, bounce, reboot',
+      also: 'only',
+      slots: { app, container },
+      input: ({ app, container }) => ({ name: app, container }),
+      answer: (_, { app, container }) => ({ text: `The container ${container} of ${app} is restarted.` }),
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['app update'],
+      examples: ['update the app {app}'],
+      verbs: 'update, upgrade, refresh',
+      also: 'latest, newest, new, newer, version, image, its, container',
+      slots: { app },
+      command: ({ app }) => ['app', 'update', app],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['app update'],
+      examples: ['pull the latest images of {app}'],
+      verbs: 'pull, get, fetch, deploy, install',
+      nouns: ['latest, newest, new, newer'],
+      also: 'version, image, its',
+      slots: { app },
+      command: ({ app }) => ['app', 'update', app],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['app up'],
+      examples: ['deploy {file}'],
+      verbs: 'deploy, bring up, start, launch, compose up, spin up',
+      also: `${APPS}, from, compose file`,
+      slots: {
+        file: { type: { nouns: 'compose file', list: () => Promise.resolve([]), unlisted: /^[^-].*compose.*\.ya?ml$|^compose.*\.ya?ml$/ }, isRequired: true },
+      },
+      command: ({ file }) => ['app', 'up', file],
+    }),
+  ],
+};

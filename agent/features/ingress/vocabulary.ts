@@ -1,0 +1,82 @@
+/** Sentences about published names. */
+import { listing, listOf } from '#agent/platform/answers.ts';
+import { ABOUT_STATE, type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { NameView } from './contract.ts';
+
+const HOST: NameType = {
+  nouns: 'name, host name, hostname, address, domain, url',
+  list: async (api) => (await api.call('ingress.list', {})).flatMap(({ hosts }) => hosts),
+  unlisted: /^[a-z0-9][a-z0-9-]*\.(local|internal)$/,
+};
+const host = { type: HOST, isRequired: true } as const;
+const ABOUT_NAMES = `${ABOUT_STATE}, name, service, app, address, lan, network, answer, serve, served, use, using, registered, set up, configured, hold, owns, point, resolve, route, go, reach, under, stuff, thing`;
+
+function stateOf({ name, links, node, problems }: NameView): string {
+  const state = node === null ? 'no node answers for it' : `${node} answers for it`;
+  return `${listOf(links) || name}: ${listOf([state, ...problems])}`;
+}
+
+function overview(names: readonly NameView[]): Answer {
+  const unwell = names.filter(({ node, problems }) => node === null || problems.length > 0);
+  const all = listing(
+    'published name',
+    names.map(({ name, links }) => links[0] ?? name),
+  );
+  return {
+    text: [...unwell.map((name) => `${stateOf(name)}.`), all].join(' '),
+    rows: names.map(({ name, service, links, node }) => ({ name, service, links: links.join(' '), node })),
+  };
+}
+
+export const vocabulary: Vocabulary = {
+  topic: 'published names',
+  frames: [
+    frame({
+      method: 'ingress.list',
+      commands: ['name list'],
+      examples: ['(list|show [me]) the published names', '(what|which) names are published'],
+      nouns: [
+        `published, url, domain, domain name, dns name, dns record, dns entry, local name, .local name, .local, local address, .local address, mdns name, mdns, web address, service address,
+          service name, app address, addresses of services, addresses of apps, links to services, links to apps, floating ip, floating address, virtual ip, vip, ingress, proxy,
+          reverse proxy, endpoint, which names, what names, list names, show names`,
+      ],
+      also: ABOUT_NAMES,
+      input: () => ({}),
+      answer: overview,
+    }),
+    frame({
+      method: 'ingress.list',
+      commands: ['name list'],
+      examples: ['which services have an address'],
+      nouns: ['hostname, host name, address, link, exposed, by name, in browser, from lan, from outside', 'service, app, answer, serve, by name, in browser'],
+      also: `${ABOUT_NAMES}, i open`,
+      precedes: HOST,
+      input: () => ({}),
+      answer: overview,
+    }),
+    frame({
+      method: 'ingress.list',
+      commands: ['name list'],
+      examples: ['status of the name {host}'],
+      nouns: [`${STATE_WORDS}, point, resolve, behind, answer, serve, lead, go, who, which, where, what, reach, loading`],
+      also: `${ABOUT_NAMES}, ip, open`,
+      slots: { host },
+      input: () => ({}),
+      answer: (names, { host }) => {
+        const found = names.find(({ name, hosts }) => hosts.includes(host) || `${name}.internal` === host);
+        return {
+          text: found === undefined ? `${host} is not published.` : `${stateOf(found)}${found.service === null ? '' : `; it leads to ${found.service}`}.`,
+        };
+      },
+    }),
+    frame({
+      method: 'ingress.remove',
+      commands: ['name remove'],
+      examples: ['remove the name {host}'],
+      verbs: 'remove, delete, drop, unpublish',
+      slots: { host },
+      input: ({ host }) => ({ name: host.replace(/\..*/, '') }),
+      answer: (_, { host }) => ({ text: `${host} is removed.` }),
+    }),
+  ],
+};

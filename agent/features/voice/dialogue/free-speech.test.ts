@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../common/settings.ts';
+import { chooseTranscript } from './free-speech.ts';
+import { Phrasebook } from './phrasebook.ts';
+
+const settings = { ...DEFAULT_SETTINGS, language: 'en', phrases: [{ phrase: 'wake up', meaning: 'reboot attic' }] };
+const phrasebook = new Phrasebook(settings, ['attic', 'kitchen'], { templates: [], lists: {} });
+const choose = (text, free, doubted) =>
+  chooseTranscript(
+    { text, confidence: 0.7, free: { text: free, confidence: 1 } },
+    { settings, phrasebook, doubted, isQuestion: async (said) => said.startsWith('show') },
+  );
+
+test('a freely decoded question replaces a worse match, and a freely decoded order never does', async () => {
+  expect(await choose('reboot attic', 'show the errors from today')).toEqual({ text: 'show the errors from today', confidence: 0.8 });
+  expect(await choose('attic memory', 'attic reboot')).toEqual({ text: 'attic memory', confidence: 0.7 });
+});
+
+test('an order that other words fit better counts only if it is said again', async () => {
+  const first = await choose('shut down kitchen', 'shut the kitchen door');
+  expect(first.confidence).toBe(0);
+  expect((await choose('shut down kitchen', 'shut down kitten', first.doubted)).confidence).toBe(0.7);
+  expect((await choose('reboot kitchen', 'review kitchen', first.doubted)).confidence).toBe(0);
+});
+
+test.each(["we can't reboot attic", 'who rebooted attic', 'no reboot attic'])('"%s" rules an order out, also the second time', async (free) => {
+  expect(await choose('reboot attic', free, JSON.stringify({ command: 'reboot', node: 'attic' }))).toEqual({ text: 'reboot attic', confidence: 0 });
+});
+
+test('a personal phrase may sound like anything', async () => {
+  expect((await choose('wake up', 'we cup')).confidence).toBe(0.7);
+});

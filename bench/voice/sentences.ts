@@ -1,0 +1,116 @@
+/** Freely worded speech, and speech that must offer no change. The engine and the dialogue are the product's; the mesh has only names. */
+import { features } from '#agent/features.ts';
+import { loadNames } from '#agent/features/language/live-names.ts';
+import { loadVocabularies, nameTypesOf } from '#agent/features/language/planner.ts';
+import { changesSomething } from '#agent/features/language/reading.ts';
+import { speechGrammar } from '#agent/features/language/speech-grammar.ts';
+import { utterancesOf } from '#agent/features/voice/audio/endpointer.ts';
+import { sentenceOf } from '#agent/features/voice/client/resolve.ts';
+import type { Grammar } from '#agent/features/voice/common/grammar.ts';
+import { DEFAULT_SETTINGS, type UserSettings } from '#agent/features/voice/common/settings.ts';
+import type { Transcript } from '#agent/features/voice/common/transcript.ts';
+import { COMMANDS, type Request } from '#agent/features/voice/dialogue/command-table.ts';
+import { chooseTranscript } from '#agent/features/voice/dialogue/free-speech.ts';
+import { INITIAL_STATE, step } from '#agent/features/voice/dialogue/machine.ts';
+import { Phrasebook } from '#agent/features/voice/dialogue/phrasebook.ts';
+import { recognize } from '#agent/features/voice/engines/pocketsphinx.ts';
+import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import { blindSentences, fits, lineOf } from '#test/kit/blind-sentences.ts';
+import { namedLexicon, namesApi, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
+import { speak } from '#test/kit/speech.ts';
+import { VOICES } from './corpus.ts';
+
+const STRICTNESSES = ['lenient', 'normal', 'strict'] as const;
+const METHODS: Readonly<Record<string, string>> = { status: 'status', alerts: 'alerts.list', requests: 'status' };
+
+interface Meaning {
+  readonly line: string;
+  readonly isChange: boolean;
+}
+
+export async function loadPhrasebook(): Promise<Phrasebook> {
+  const { frames } = await loadVocabularies(features);
+  const names = await loadNames(nameTypesOf(frames), namesApi, namedLexicon);
+  return new Phrasebook({ ...DEFAULT_SETTINGS, language: 'en' }, namedLexicon.names, speechGrammar(namedLexicon, { frames, names, intents: [] }));
+}
+
+/** As after a key press. The voices take turns. */
+export async function hear(text: string, index: number, grammar: Grammar): Promise<Transcript> {
+  const [utterance] = utterancesOf(speak(text, { voice: VOICES[index % VOICES.length] ?? '' }), DEFAULT_SETTINGS.pauseMs);
+  if (utterance?.kind !== 'speech') return { text: '', confidence: 0, prefixConfidence: 0 };
+  return recognize(utterance.samples, grammar, 'en', new AbortController().signal);
+}
+
+/** The second decoding can only rule a change out, so it is left out unless the first offers one. */
+export async function hearIfOrder(text: string, index: number, phrasebook: Phrasebook): Promise<Transcript> {
+  const grammar = phrasebook.directGrammar();
+  const heard = await hear(text, index, { ...grammar, words: undefined });
+  return (await meaningsOf(heard, phrasebook, 'lenient')).meanings.some(({ isChange }) => isChange) ? hear(text, index, grammar) : heard;
+}
+
+/** What the dialogue acts on, or the choices that it asks about. */
+export async function meaningsOf(
+  decoded: Transcript,
+  phrasebook: Phrasebook,
+  strictness: UserSettings['strictness'],
+): Promise<{ isAsked: boolean; meanings: Meaning[] }> {
+  const context = { settings: { ...DEFAULT_SETTINGS, language: 'en', strictness }, phrasebook, isGuest: false, usesSwitch: false } as const;
+  const isQuestion = async (sentence: string): Promise<boolean> => {
+    const reading = await readOnNamedMesh(sentence);
+    return reading.kind === 'graph' && !changesSomething(reading);
+  };
+  const { text, confidence } = await chooseTranscript(
+    { ...decoded, text: phrasebook.afterWakePhrase(decoded.text) || decoded.text },
+    { ...context, isQuestion },
+  );
+  const { state, effects } = step(INITIAL_STATE, { type: 'heard', text, confidence }, context);
+  const { pending } = state;
+  const requests = [
+    ...effects.flatMap((effect): Request[] => (effect.type === 'resolve' ? [effect.request] : effect.type === 'adjust' ? [{ command: effect.command }] : [])),
+    ...(pending?.kind === 'choice' ? pending.choices : pending?.kind === 'node' ? [{ command: pending.command }] : []),
+  ];
+  return { isAsked: pending !== null, meanings: (await Promise.all(requests.map(meaningOf))).flat() };
+}
+
+async function meaningOf(request: Request): Promise<Meaning[]> {
+  const sentence =
+    request.command !== 'sentence' && COMMANDS[request.command].group === 'change' && request.node === undefined ? undefined : sentenceOf(request);
+  if (sentence === undefined) {
+    const isChange =
+      request.command !== 'sentence' && request.command !== 'requests' && ['change', 'approval', 'setting'].includes(COMMANDS[request.command].group);
+    return [{ line: `call ${METHODS[request.command] ?? request.command} {}`, isChange }];
+  }
+  const reading = await readOnNamedMesh(sentence);
+  const readings = reading.kind === 'graph' ? [reading] : await Promise.all(reading.choices.map((choice) => readOnNamedMesh(choice)));
+  return readings.flatMap((one) => (one.kind === 'graph' ? [{ line: lineOf(one.graph), isChange: changesSomething(one) }] : []));
+}
+
+/** `--brief` takes every tenth sentence. */
+export async function run({ brief, say }: SuiteOptions): Promise<SuiteResult> {
+  const phrasebook = await loadPhrasebook();
+  const sentencesOf = (set: string): ReturnType<typeof blindSentences> => blindSentences(set).filter((_, index) => !brief || index % 10 === 0);
+  const rows: (readonly [string, string])[] = [];
+  for (const set of ['spoken-1', 'spoken-2']) {
+    const counts = { right: 0, asked: 0, misheard: 0, rejected: 0 };
+    for (const [index, { sentence, readings }] of sentencesOf(set).entries()) {
+      const heard = await hear(sentence, index, phrasebook.directGrammar());
+      const { isAsked, meanings } = await meaningsOf(heard, phrasebook, 'normal');
+      const isRight = meanings.some(({ line }) => fits(readings, line));
+      counts[isRight ? (isAsked ? 'asked' : 'right') : meanings.length === 0 || isAsked ? 'rejected' : 'misheard'] += 1;
+      if (!isRight) say(`"${sentence}" was heard as ${JSON.stringify(heard)}`);
+    }
+    rows.push([`${set}: right, rightly asked about, misheard, not understood`, Object.values(counts).join(', ')]);
+  }
+  const offered = { lenient: 0, normal: 0, strict: 0 };
+  for (const [index, { sentence }] of sentencesOf('no-orders').entries()) {
+    const heard = await hearIfOrder(sentence, index, phrasebook);
+    for (const strictness of STRICTNESSES) {
+      const change = (await meaningsOf(heard, phrasebook, strictness)).meanings.find(({ isChange }) => isChange);
+      if (change === undefined) continue;
+      offered[strictness] += 1;
+      say(`${strictness}: "${sentence}" offered ${change.line}`);
+    }
+  }
+  rows.push([`Changes offered in ${String(sentencesOf('no-orders').length)}: ${STRICTNESSES.join(', ')}`, Object.values(offered).join(', ')]);
+  return { figures: rows, table: [['Measure', 'Result'], ['---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('') };
+}
