@@ -57,6 +57,8 @@ export interface NameType {
   /** Runs only if a sentence may contain such a name. If it calls a feature that the mesh does not use, the list is empty and the feature stays unloaded. */
   list(api: ApiCaller): Promise<readonly string[]>;
   aliases?(name: string): readonly string[];
+  /** Every name has this form, so no other word makes it load the list. */
+  readonly form?: RegExp;
   /** A word of this form is a name even if it is not listed. */
   readonly unlisted?: RegExp;
   /** A name wins over a built-in word: a workflow may be called "backup". */

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const backups: Feature = {
   name: 'backups',
-  requires: ['approvals', 'objects'],
+  requires: ['approvals', 'objects', 'status', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -6,6 +6,7 @@ import type { NameView } from './contract.ts';
 const HOST: NameType = {
   nouns: 'name, host name, hostname, address, domain, url',
   list: async (api) => (await api.call('ingress.list', {})).flatMap(({ hosts }) => hosts),
+  form: /\./,
   unlisted: /^[a-z0-9][a-z0-9-]*\.(local|internal)$/,
 };
 const host = { type: HOST, isRequired: true } as const;

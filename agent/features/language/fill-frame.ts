@@ -268,7 +268,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
   }
   if (!isNameType(type)) return found([slot.words.get(key)], SCORES.slot + length - 1);
   const list = names.get(type);
-  if (list === undefined && guessesNames === true) return length <= 4 && !FILLER_KEYS.question.has(key) ? found([], SCORES.name) : undefined;
+  if (list === undefined && guessesNames === true)
+    return length <= 4 && !FILLER_KEYS.question.has(key) && type.form?.test(text) !== false ? found([], SCORES.name) : undefined;
   const listed = list?.includes(gram.typed) === true ? [gram.typed] : list === undefined ? undefined : namesFor(gram, type, list);
   if (listed !== undefined) return { values: listed, next, score: SCORES.name + length - 1, isListed: true };
   // "nginx:1.27" is two words to the tokenizer.

@@ -120,6 +120,11 @@ describe('an outage', () => {
     expect(ask({ lines }, self)).toMatch(/^nas was offline for 2 ?m\w* from Thu 5 Mar at 14:30\.$/);
   });
 
+  test('is not reported on the word of a node that was cut off itself', () => {
+    const brief = [event(0, 'a', 'nas', 'down'), event(3, 'a', 'nas', 'up'), event(4, 'nas', 'b', 'down'), event(5, 'nas', 'b', 'up')];
+    expect(ask({ lines: brief }, 'a')).toMatch(/^nas was offline for 3\S* ?s from [^.]*14:30\.$/);
+  });
+
   test('is unknown where records are missing', () => {
     expect(ask({ lines: [], truncated: true, unreachable: ['nas'] }, 'a')).toMatch(/Only the latest.*unknown for nas/);
   });

@@ -54,6 +54,7 @@ describe('the sentence API', () => {
     for (const sentence of ['status of xyzzy', 'restart xyzzy', 'logs of xyzzy', 'set xyzzy to 3']) await client.call('language.plan', { sentence });
     await client.call('language.grammar', {});
     expect((await client.call('status.features', {})).filter((name) => !before.includes(name))).toEqual(['language']);
+    calls.length = 0;
   });
 
   it('answers with one sentence and rows', async () => {

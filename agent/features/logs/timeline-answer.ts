@@ -7,6 +7,8 @@ import type { Line } from './contract.ts';
 
 const ROWS_MAX = 50;
 const EPISODES_MAX = 4;
+/** Nodes notice the same change at different times. */
+const NOTICE_MS = 5_000;
 
 interface Outage {
   readonly node: string;
@@ -38,10 +40,10 @@ function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
     else outages.push({ node, from: line.at, to: undefined, wasStopped: state === 'stopped', observers: new Set([line.node]) });
   }
   const weightOf = ({ observers }: Outage): number => observers.size + (observers.has(self) ? 0.5 : 0);
-  const overlaps = (a: Outage, b: Outage): boolean => a.from <= (b.to ?? Infinity) && b.from <= (a.to ?? Infinity);
+  const overlaps = (a: Outage, b: Outage): boolean => a.from <= (b.to ?? Infinity) + NOTICE_MS && b.from <= (a.to ?? Infinity) + NOTICE_MS;
   const isContradicted = (outage: Outage): boolean =>
     [...outage.observers].every((observer) =>
-      outages.some((other) => other.node === observer && other.observers.has(outage.node) && overlaps(outage, other) && weightOf(other) > weightOf(outage)),
+      outages.some((other) => other.node === observer && overlaps(outage, other) && weightOf(other) > weightOf(outage)),
     );
   return outages.filter((outage) => !isContradicted(outage));
 }

@@ -5,7 +5,7 @@ import { hasPendingUpdate } from './pending.ts';
 
 export const update: Feature = {
   name: 'update',
-  requires: ['approvals', 'onboarding', 'status', 'tasks'],
+  requires: ['approvals', 'onboarding', 'queries', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -124,7 +124,8 @@ export class Session {
     const { doubted, ...chosen } = await chooseTranscript(decoded, { phrasebook, settings, isQuestion, doubted: this.state.doubted });
     const heard = { ...decoded, ...chosen };
     this.state = { ...this.state, doubted };
-    const isUnclear = heard.confidence < CONFIDENCE_LIMITS[settings.strictness].unclear;
+    const isUnclear =
+      heard.confidence < CONFIDENCE_LIMITS[settings.strictness].unclear || (phrasebook.isDecoy(heard.text) && !phrasebook.isPersonalPhrase(heard.text));
     this.#heard = isUnclear ? { ...heard, text: '' } : heard;
     this.#context.output.line(printable(`heard:  ${this.#heard.text || '(unclear)'}`));
     await this.dispatch({ type: 'heard', text: heard.text, confidence: heard.confidence });

@@ -4,6 +4,8 @@ import type { Language } from '../common/settings.ts';
 interface Decoys {
   /** What comes before a verb of change to forbid it, or to ask about it. */
   readonly negations: string;
+  /** Single words before which an order is a question or a report. */
+  readonly strays: string;
   /** Templates of everyday talk, above all such as sounds like an order. */
   readonly talk: readonly string[];
   /** Common words, for the decoding in free word order. */
@@ -13,7 +15,8 @@ interface Decoys {
 export const DECOYS: Readonly<Record<Language, Decoys>> = {
   en: {
     negations:
-      "don't | do not | please don't | never | no need to | i did not say | i don't want to | (should | can | did) (i | we) | did you | why did you | how do i | when did you | who | why | they | she | did | should | (i | we | you) (can't | won't | shouldn't | must not | didn't)",
+      "don't | do not | please don't | never | no need to | i did not say | i don't want to | (should | can | did) (i | we) | did you | why did you | how do i | when did you | (i | we | you) (can't | won't | shouldn't | must not | didn't)",
+    strays: 'who | why | they | she | did | should',
     talk: [
       '(turn | switch) (on | off | up | down) the [kitchen | bedroom | office | garage] (light | lights | music | radio | television | heating | oven | volume)',
       '(shut | close | open | lock) the (door | window | fridge | gate)',
@@ -39,6 +42,7 @@ export const DECOYS: Readonly<Record<Language, Decoys>> = {
   },
   es: {
     negations: 'no | nunca | no quiero | no hay que',
+    strays: 'quien',
     talk: ['(apaga | enciende) la (luz | tele | radio)', '(hola | buenos dias | buenas noches | gracias | hasta luego | que hora es | cierra la puerta)'],
     words: '',
   },

@@ -54,7 +54,7 @@ export class Phrasebook {
     const node = this.#forms.size > 0 ? ['{node}'] : [];
     const target = either([...node, ...all]);
     const changed = `[${either(prepositions)}] [${either(articles)}] (${either([...node, ...allExplicitly])})`;
-    const { negations, talk } = DECOYS[this.#settings.language];
+    const { negations, strays, talk } = DECOYS[this.#settings.language];
     const lead = `[${either(show)}] [${either(articles)}]`;
     return {
       lists: this.sentences.lists,
@@ -64,7 +64,7 @@ export class Phrasebook {
         `(${inGroup('change')}) [${changed}]`,
         ...node.map((name) => `${name} (${inGroup('change')})`),
         `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
-        ...(this.#orders.length > 0 ? [`(${negations} | ${POLITE}) (${either(this.#orders)}) [please]`] : []),
+        ...(this.#orders.length > 0 ? [`(${negations} | ${strays} | ${POLITE}) (${either(this.#orders)}) [please]`] : []),
         ...talk,
         inGroup('approval', 'setting', 'control'),
         ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
@@ -125,6 +125,14 @@ export class Phrasebook {
     return !nodes.includes(ALL_NODES) || this.#words.allExplicitly.includes(form ?? '');
   }
 
+  /** Whether the text is in the grammar only to give other speech somewhere to go. */
+  isDecoy(text: string): boolean {
+    const { strays, talk } = DECOYS[this.#settings.language];
+    const templates = [...talk, ...(this.#orders.length > 0 ? [`(${strays}) (${this.#orders.join(' | ')})`] : [])];
+    // "Who shut down the nas" is a question of its own.
+    return accepts({ templates, lists: this.sentences.lists }, cleaned(text)) && !accepts(this.sentences, cleaned(text));
+  }
+
   isPersonalPhrase(text: string): boolean {
     return this.#settings.phrases.some(({ phrase }) => cleaned(phrase) === cleaned(text));
   }
@@ -147,7 +155,7 @@ export class Phrasebook {
   requestsIn(transcript: string): Request[] {
     const text = this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ?? this.#bySound(transcript);
     const said = cleaned(text);
-    if (said === '' || accepts({ templates: DECOYS[this.#settings.language].talk, lists: {} }, said)) return [];
+    if (said === '' || this.isDecoy(said)) return [];
     const whole = this.#commandOf(said);
     if (whole !== undefined) return [{ command: whole }];
     const { nodes, rest, form } = this.#splitNode(said);
