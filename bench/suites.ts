@@ -48,6 +48,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   monitoring: async (options) => (await import('./monitoring/run.ts')).run(options),
   config: async (options) => (await import('./config/run.ts')).run(options),
   compose: async (options) => (await import('./compose/run.ts')).run(options),
+  containers: async (options) => (await import('./containers/run.ts')).run(options),
   forge: async (options) => (await import('./forge/run.ts')).run(options),
   transfer: ({ rounds }) => runTransfer(rounds),
   'map-files': ({ rounds, brief }) => runMapFiles(rounds, brief),
