@@ -154,11 +154,13 @@ export function containerGrants(containers: Containers = {}): readonly string[] 
   return [...new Set(grants)];
 }
 
-/** Whether the containers use files or devices of one node. Every node has a time zone. */
-export function isBoundToNode(containers: Containers = {}): boolean {
-  const isOwn = (one: ContainerMount): boolean => one.type === 'host' && !['/etc/localtime', '/etc/timezone'].includes(one.source);
-  return Object.values(containers).some(({ mounts = [], devices = [] }) => devices.length > 0 || mounts.some(isOwn));
+/** The host paths and devices that differ between nodes. Every node has a time zone. */
+export function nodePathsOf(containers: Containers = {}): readonly string[] {
+  const sources = Object.values(containers).flatMap(({ mounts = [], devices = [] }) => [...mounts.filter((one) => one.type === 'host'), ...devices]);
+  return [...new Set(sources.map(({ source }) => source))].filter((source) => !['/etc/localtime', '/etc/timezone'].includes(source));
 }
+
+export const isBoundToNode = (containers?: Containers): boolean => nodePathsOf(containers).length > 0;
 
 export interface PublishedPort {
   readonly port: number;

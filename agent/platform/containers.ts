@@ -52,6 +52,12 @@ export interface ContainerStatus {
   readonly state: (typeof CONTAINER_STATES)[number];
 }
 
+export interface ExecOptions {
+  readonly user?: string | undefined;
+  /** The result is then for `driveTerminal`. */
+  readonly terminal?: { readonly rows: number; readonly columns: number; readonly term: string } | undefined;
+}
+
 export interface ContainerEngine {
   /** Installs Debian's packages. */
   install(): Promise<void>;
@@ -64,6 +70,6 @@ export interface ContainerEngine {
   /** The ports of `wanted` on which something other than this service listens. */
   takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]>;
   /** `container` may be left out if the service has only one. */
-  attach(service: string, container: string | undefined, command: readonly string[]): Spawned;
+  attach(service: string, container: string | undefined, command: readonly string[], options?: ExecOptions): Spawned;
   restart(service: string, container: string | undefined): Promise<void>;
 }

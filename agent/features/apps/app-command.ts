@@ -1,5 +1,6 @@
 /** `robonet app list`, `logs`, `exec` and `down`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/services/contract.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -66,8 +67,14 @@ export async function exec(invocation: Invocation, context: VerbContext): Promis
   const [container, ...command] = isNamed ? words : [names[0] ?? '', ...words];
   checkContainer(app, container);
   if (command.length === 0) throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
+  const target = { name: app.name, container, command, node: invocation.text('on'), user: invocation.text('user') };
+  if (invocation.flag('tty')) {
+    if (output.json) throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Leave out --tty.' });
+    const term = context.env['TERM'] ?? 'xterm';
+    return attachTerminal((size, body) => client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }));
+  }
   const hasInput = invocation.flag('interactive');
-  const input = { name: app.name, container, command, node: invocation.text('on'), input: hasInput ? undefined : '' };
+  const input = { ...target, input: hasInput ? undefined : '' };
   for await (const item of client.stream('services.exec', input, { signal, ...(hasInput && { body: process.stdin }) })) {
     output.document('app-exec', item);
     if ('code' in item) return item.code;

@@ -29,7 +29,12 @@ const verbs: readonly VerbSpec[] = [
     summary: 'show the difference to a Compose file, deploy it, and wait until it is healthy',
     description: 'Host paths, devices, other grants and values from .env need approval.',
     arguments: [files],
-    options: [...fileOptions, { flags: '--pull', text: 'also ask the registries for newer images' }, ...deployOptions],
+    options: [
+      ...fileOptions,
+      { flags: '--on <node>', text: 'only on this node, as `on` under x-robonet (repeatable)', repeatable: true, complete: nodeNames },
+      { flags: '--pull', text: 'also ask the registries for newer images' },
+      ...deployOptions,
+    ],
     examples: [
       ['robonet app up', 'compose.yaml or docker-compose.yml in this folder'],
       ['robonet app up wiki/compose.yaml --dry-run', 'only show the difference'],
@@ -77,10 +82,13 @@ const verbs: readonly VerbSpec[] = [
       { form: '<command...>', text: 'the container, unless the app has only one; then --, a program and its arguments', isForeign: true },
     ],
     options: [
-      { flags: '-i, --interactive', text: 'pass standard input on; there is no terminal' },
+      { flags: '-i, --interactive', text: 'pass standard input on' },
+      { flags: '-t, --tty', text: 'run it in a terminal' },
+      { flags: '-u, --user <user>', text: "as USER or USER:GROUP of the image (default: the container's)" },
       { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
     ],
     examples: [
+      ['robonet app exec -it wiki web -- sh', 'open a shell'],
       ['robonet app exec wiki db -- pg_dump -U wiki', 'print a dump'],
       ['robonet app exec -i wiki db -- psql -U wiki', 'read SQL from standard input'],
     ],

@@ -17,7 +17,8 @@ import { checkContainer, findApp } from './find-app.ts';
 import { deployable, optionsOf, readApp } from './load.ts';
 
 export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const app = deployable(readApp(optionsOf(invocation, context)), context);
+  const [read, on] = [deployable(readApp(optionsOf(invocation, context)), context), invocation.texts('on')];
+  const app = on.length === 0 ? read : { ...read, spec: { ...read.spec, on } };
   const client = clientFor(invocation);
   return carryOut(client, await planApp(client, app, { reason: invocation.text('reason'), pull: invocation.flag('pull') }, context), invocation, context);
 }
@@ -26,6 +27,10 @@ export async function update(invocation: Invocation, context: VerbContext): Prom
   const client = clientFor(invocation);
   const app = await findApp(client, invocation.argument(0), context);
   const unpinned = Object.fromEntries(Object.entries(app.spec.containers ?? {}).map(([name, container]) => [name, { ...container, pin: undefined }]));
+  const pushed = (await client.call('images.list', {}, { signal: context.signal })).filter(({ isPushed, tags }) => isPushed && tags.length > 0);
+  for (const { image, pin } of Object.values(app.spec.containers ?? {}))
+    if (pushed.some(({ digest }) => digest === pin?.digest))
+      context.output.note(printable(`${image} was pushed, so no registry is asked. Push a newer one, or run \`robonet image pull ${image}\`.`));
   const specOf = async (dryRun: boolean): Promise<ServiceSpec> => ({
     ...app.spec,
     containers: await pullImages(client, unpinned, context, { refresh: true, dryRun }),
@@ -43,7 +48,7 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
   const wanted = {
     ...previous,
     replicas: spec.replicas,
-    publish: spec.publish,
+    publish: spec.publish ?? previous.publish,
     volumes: spec.volumes ? { ...previous.volumes, ...spec.volumes } : previous.volumes,
   };
   const deployment = await planChange(client, app, () => wanted, invocation.text('reason'), context);

@@ -6,7 +6,6 @@ import { pullImages } from '#agent/features/images/pull-progress.ts';
 import type { ServiceSpec, ServiceView } from '#agent/features/services/contract.ts';
 import { archiveOf, withProgress } from '#agent/features/volumes/archive-command.ts';
 import { REPLICATION_SKILL } from '#agent/features/volumes/support.ts';
-import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import { containerGrants, type ContainerMount, type Containers, isBoundToNode } from '#agent/platform/container-spec.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -17,6 +16,7 @@ import { putBundle, readBundle } from './bundle.ts';
 import { describeChanges } from './difference.ts';
 import { errors } from './errors.ts';
 import { APP_LIMITS as LIMITS } from './limits.ts';
+import { hostsFor, pinned } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
 import type { App } from './translation/app.ts';
 import { PRIVATE_VALUES } from './translation/draft.ts';
@@ -39,18 +39,19 @@ interface Options {
 }
 
 /** Changes nothing until `submit`. */
-export async function planApp(client: AgentClient, app: App, { reason, pull }: Options, context: VerbContext): Promise<Deployment> {
+export async function planApp(client: AgentClient, given: App, { reason, pull }: Options, context: VerbContext): Promise<Deployment> {
   const { output, signal } = context;
-  const { name } = app;
-  const bundles = app.uploads.map(readBundle);
+  const { name } = given;
+  const bundles = given.uploads.map(readBundle);
   const current = (await client.call('services.list', {}, { signal })).find((service) => service.name === name);
   if (current !== undefined && current.spec.containers === undefined)
     throw new Fault(errors['RN-APP-001'], `${name} is the name of a service that is not an app`, { next: 'Choose another name with --name.' });
+  const volumes = (await client.call('volumes.list', {}, { signal })).filter(({ service }) => service === name).map((volume) => volume.name);
+  const app = await pinned(client, given, current, volumes.length > 0, context);
   const hosts = await hostsFor(client, app, signal);
   const history = (await client.call('services.history', {}, { signal })).filter((entry) => entry.name === name);
   const kept = [current?.spec, current?.previous, ...history.slice(-LIMITS.secretVersionsMax).map(({ spec }) => spec)].filter((spec) => spec != null);
   const values = app.privateValues.size === 0 ? undefined : await planPrivateValues(client, app, hosts, kept, context);
-  const volumes = (await client.call('volumes.list', {}, { signal })).filter(({ service }) => service === name).map((volume) => volume.name);
   const seeds = [...app.seeds].filter(([volume]) => !volumes.includes(volume));
   for (const [volume, { path }] of app.seeds)
     if (volumes.includes(volume))
@@ -127,25 +128,6 @@ async function apply(
 ): Promise<string> {
   const { request, version } = await client.call('services.apply', input, { signal: context.signal });
   return approved(client, { request, value: version }, context);
-}
-
-/** The nodes that may run the app, now or after a failover. */
-async function hostsFor(client: AgentClient, { name, spec }: App, signal: AbortSignal): Promise<readonly NodeView[]> {
-  const { nodes } = await client.call('status', {}, { signal });
-  const isNamed = (node: NodeView): boolean =>
-    spec.on.some((given) => [node.name, node.aid, node.fingerprint].some((id) => id.toLowerCase() === given.toLowerCase()));
-  const chosen = nodes.filter((node) => spec.on.length === 0 || isNamed(node));
-  if (chosen.length === 0)
-    throw new Fault(errors['RN-APP-001'], printable(`x-robonet: no node is called ${spec.on.join(' or ')}`), { next: 'Run `robonet nodes`.' });
-  const hosts = chosen.filter(({ capabilities, access }) => capabilities?.skills.includes(CONTAINERS_SKILL) === true && access?.rights.host !== false);
-  if (hosts.length > 0) return hosts;
-  throw new Fault(
-    'RN-TASK-001',
-    printable(`no node can run ${name}: ${spec.on.length === 0 ? 'no node that may run work has' : `${spec.on.join(', ')} may run no work or lacks`} Podman`),
-    {
-      next: 'Run `robonet image setup --on NODE` for each node that should run apps.',
-    },
-  );
 }
 
 /** The node that gets the app's first volume, and so the app. Host paths were typed on this node, if on any. */

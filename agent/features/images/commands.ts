@@ -11,7 +11,8 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'setup',
     summary: 'install Podman, so that nodes can run containers',
-    description: 'It installs the packages of Debian 12 or later with apt. By default it does so on every online node that lacks Podman and does not sleep.',
+    description:
+      'It installs the packages of Debian 12 or later with apt, and btrfs-progs for the copies of volumes. By default it does so on every online node that lacks one of them and does not sleep.',
     options: [{ flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames }, ...operationOptions],
     examples: [['robonet image setup --on attic-pi', 'the node then has the skill `containers`']],
     exits: [notApproved, agentSilent],

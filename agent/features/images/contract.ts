@@ -27,7 +27,11 @@ export const imageView = imagePin.extend({
 });
 export type ImageView = z.infer<typeof imageView>;
 
-const query = z.strictObject({ image: imageReference, refresh: z.boolean().default(false).describe('ask the registry even if the mesh has this name') });
+const query = z.strictObject({
+  image: imageReference,
+  refresh: z.boolean().default(false).describe('ask the registry even if the mesh has this name'),
+  replace: z.boolean().default(false).describe('ask it even if the name was pushed'),
+});
 const progress = z.object({ text: z.string(), pin: imagePin.optional().describe('in the last item') });
 export type PullProgress = z.infer<typeof progress>;
 
@@ -96,7 +100,7 @@ export const contract = {
       output: z.array(imageView),
     },
   },
-  operations: { 'images.setup': { summary: 'Install Podman.', risk: 'policy', input: z.object({}) } },
+  operations: { 'images.setup': { summary: 'Install Podman and btrfs-progs.', risk: 'policy', input: z.object({}) } },
   settings,
   errors,
 } as const satisfies Contract;

@@ -1,6 +1,7 @@
 /** `robonet image setup`, `pull`, `list` and `prune`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { runOperation } from '#agent/features/approvals/run-operation.ts';
+import { REPLICATION_SKILL } from '#agent/features/volumes/support.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -17,12 +18,16 @@ export async function setUp(invocation: Invocation, context: VerbContext): Promi
   const { nodes: members } = await clientFor(invocation).call('status', {}, { signal });
   const lacking = members.filter(
     ({ self, liveness, capabilities }) =>
-      (self || liveness === 'up') && capabilities?.sleeps !== true && capabilities?.skills.includes(CONTAINERS_SKILL) === false,
+      (self || liveness === 'up') &&
+      capabilities !== null &&
+      !capabilities.sleeps &&
+      [CONTAINERS_SKILL, REPLICATION_SKILL].some((skill) => !capabilities.skills.includes(skill)),
   );
   const nodes = invocation.texts('on').length > 0 ? invocation.texts('on') : lacking.map(({ name }) => name);
   if (
     nodes.length > 0 &&
-    (await runOperation(invocation, context, { name: 'images.setup', input: {}, nodes, what: `install Podman on ${nodes.join(', ')}` })) === null
+    (await runOperation(invocation, context, { name: 'images.setup', input: {}, nodes, what: `install Podman and btrfs-progs on ${nodes.join(', ')}` })) ===
+      null
   )
     return;
   output.document('image-setup', { nodes });
@@ -31,7 +36,7 @@ export async function setUp(invocation: Invocation, context: VerbContext): Promi
 
 export async function pull(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [name, dryRun] = [invocation.argument(0) ?? '', invocation.flag('dryRun')];
-  const pin = await pullImage(clientFor(invocation), name, context, { refresh: true, dryRun });
+  const pin = await pullImage(clientFor(invocation), name, context, { replace: true, dryRun });
   const what = `for ${pin.architectures.join(', ')} (${short(pin.digest)})`;
   if (dryRun) return sayWould(context, printable(`fetch ${name} ${what}`));
   context.output.document('image', { name, ...pin });

@@ -32,6 +32,14 @@ const layersOf = (variants: readonly Variant[]): readonly Descriptor[] => [
   ...new Map(variants.flatMap(({ layers }) => layers).map((layer) => [layer.digest, layer])).values(),
 ];
 
+interface Freshness {
+  readonly refresh?: boolean;
+  readonly replace?: boolean;
+}
+
+/** A pushed image may be in no registry, or be another image there. */
+const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false }: Freshness): boolean => !replace && (!refresh || isPushed);
+
 export class Library {
   /** By digest. */
   readonly records: FeatureStore<ImageRecord>;
@@ -53,17 +61,17 @@ export class Library {
     return entries.find(({ key, value }) => key === target || value.tags.includes(name)) ?? entries.find(({ value }) => value.tags.includes(localName(image)));
   }
 
-  async resolve(image: string, refresh: boolean, signal: AbortSignal): Promise<ImagePin> {
+  async resolve(image: string, freshness: Freshness, signal: AbortSignal): Promise<ImagePin> {
     const known = this.find(image);
-    if (known !== undefined && (!refresh || known.value.isPushed)) return { digest: known.key, architectures: known.value.architectures };
+    if (known !== undefined && isEnough(known.value, freshness)) return { digest: known.key, architectures: known.value.architectures };
     const client = this.#clientFor(parseReference(image), signal);
     const digest = await client.resolve();
     return this.#pinOf(digest, await this.#variantsFor(image, digest, (...which) => client.document(...which)));
   }
 
-  async *pull(image: string, refresh: boolean, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {
+  async *pull(image: string, freshness: Freshness, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {
     const known = this.find(image);
-    if (known !== undefined && (!refresh || known.value.isPushed)) {
+    if (known !== undefined && isEnough(known.value, freshness)) {
       // A task can use a stored image without a quorum.
       if (this.#platform.clock.now().wall - known.value.usedAt > DAY)
         void this.#platform.health.loop('noting the use of an image').run(() => this.#register(known.key, known.value));
@@ -164,7 +172,12 @@ export class Library {
       const own = await this.records.get(digest);
       const others = this.records.local.list('').entries.filter(({ key, value }) => key !== digest && value.tags.some((tag) => given.tags.includes(tag)));
       const tags = [...new Set([...(own?.value.tags ?? []), ...given.tags])];
-      const value = { ...given, tags, isPushed: given.isPushed || own?.value.isPushed === true, usedAt: this.#platform.clock.now().wall };
+      const value = {
+        ...given,
+        tags,
+        isPushed: given.isPushed || (own?.value.isPushed === true && own.value.tags.some((tag) => !given.tags.includes(tag))),
+        usedAt: this.#platform.clock.now().wall,
+      };
       const { succeeded } = await this.records.transact({
         checks: [{ key: digest, revision: own?.revision ?? 0 }, ...others].map(({ key, revision }) => ({ kind: 'revision', key, equals: revision })),
         writes: [

@@ -8,6 +8,8 @@ import { printable } from '#core/terminal/table.ts';
 interface PullOptions {
   /** Ask the registry even if the mesh has the name. */
   readonly refresh?: boolean;
+  /** Ask it even if the name was pushed. */
+  readonly replace?: boolean;
   /** Fetch no layers. */
   readonly dryRun?: boolean;
 }
@@ -16,11 +18,11 @@ export async function pullImage(
   client: AgentClient,
   image: string,
   { output, signal }: VerbContext,
-  { refresh = false, dryRun }: PullOptions = {},
+  { refresh = false, replace = false, dryRun }: PullOptions = {},
 ): Promise<ImagePin> {
-  if (dryRun === true) return client.call('images.resolve', { image, refresh }, { signal, timeoutMs: 0 });
+  if (dryRun === true) return client.call('images.resolve', { image, refresh, replace }, { signal, timeoutMs: 0 });
   let result: ImagePin | undefined;
-  for await (const { text, pin } of client.stream('images.pull', { image, refresh }, { signal })) {
+  for await (const { text, pin } of client.stream('images.pull', { image, refresh, replace }, { signal })) {
     if (pin === undefined) output.note(output.notePalette.dim(printable(text)));
     result = pin;
   }

@@ -1,4 +1,5 @@
 /** The images feature inside the running agent. */
+import { missingSupport } from '#agent/features/volumes/support.ts';
 import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
@@ -24,8 +25,8 @@ export function start(platform: Platform): Service<'images'> {
   health.every('removing unused images', LIMITS.collectMs, () => collector.round().then(unload, ignoreLostQuorum), { graceMs: LIMITS.collectMs });
   return {
     api: {
-      'images.resolve': ({ image, refresh }, { signal }) => library.resolve(image, refresh, signal),
-      'images.pull': ({ image, refresh }, { signal }) => library.pull(image, refresh, signal),
+      'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
+      'images.pull': ({ image, ...freshness }, { signal }) => library.pull(image, freshness, signal),
       'images.list': () => collector.list(),
       'images.missing': async ({ digests }) => {
         const objects = await library.objects();
@@ -40,7 +41,7 @@ export function start(platform: Platform): Service<'images'> {
     },
     operations: {
       'images.setup': async () => {
-        const wasThere = containerSkills().includes(CONTAINERS_SKILL);
+        const wasThere = containerSkills().includes(CONTAINERS_SKILL) && missingSupport() === null;
         if (!wasThere) await (await platform.workloads.containers()).install();
         platform.announce({ skills: containerSkills() });
         return wasThere ? 'Podman was already installed' : 'Podman is installed';
@@ -48,8 +49,8 @@ export function start(platform: Platform): Service<'images'> {
     },
     provides: {
       pin: async (image, dryRun) => {
-        if (dryRun) return library.resolve(image, false, platform.signal);
-        const pin = (await Array.fromAsync(library.pull(image, false, platform.signal))).at(-1)?.pin;
+        if (dryRun) return library.resolve(image, {}, platform.signal);
+        const pin = (await Array.fromAsync(library.pull(image, {}, platform.signal))).at(-1)?.pin;
         assert(pin !== undefined, 'a pull ends with its pin');
         return pin;
       },

@@ -8,7 +8,8 @@ import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { grantSchema } from '#agent/platform/sandbox/grant.ts';
-import { containerName, containersSchema } from '#agent/platform/container-spec.ts';
+import { containerName, containerSpec, containersSchema } from '#agent/platform/container-spec.ts';
+import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -135,6 +136,19 @@ const named = z.strictObject({ name: serviceName });
 const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
 const replicaNode = nodeReference.optional().describe('default: the first replica');
 const execCommand = z.array(text).min(1).readonly();
+const execOptions = {
+  user: containerSpec.shape.user,
+  terminal: terminalSize
+    .extend({
+      term: z
+        .string()
+        .regex(/^[\w.+-]{1,64}$/)
+        .catch('xterm'),
+    })
+    .optional()
+    .describe('the input is then as for `terminal.open`'),
+};
+const hostPaths = z.array(z.string().startsWith('/').max(500)).max(256).readonly();
 const execOutput = z.union([z.object({ stream: z.enum(['stdout', 'stderr']), data: z.string().describe('base64') }), z.object({ code: z.int() })]);
 export type ExecOutput = z.infer<typeof execOutput>;
 const logQuery = { name: serviceName, container: containerName.optional(), lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
@@ -186,7 +200,7 @@ export const contract = {
       summary: 'Run a command in a container. Its input is `input`, or the request body.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ ...inContainer, node: replicaNode, command: execCommand, input: z.string().optional() }),
+      input: z.strictObject({ ...inContainer, node: replicaNode, command: execCommand, ...execOptions, input: z.string().optional() }),
       output: execOutput,
       streams: 'items',
     },
@@ -196,6 +210,13 @@ export const contract = {
       risk: 'write',
       input: z.strictObject(inContainer),
       output: z.null(),
+    },
+    'services.missing-paths': {
+      summary: 'Which of these paths a node lacks, as far as its agent can see.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, paths: hostPaths }),
+      output: hostPaths,
     },
     'services.images': imagesInUseMethod,
     'services.dependants': dependantsMethod,
@@ -226,13 +247,14 @@ export const contract = {
   rpc: {
     'services.report': { summary: 'The replicas on this node, and whether it accepts more.', access: 'read', input: nothing.loose(), output: nodeReport },
     'services.folders': { summary: 'The service folders on this node that hold data.', access: 'read', input: nothing.loose(), output: z.array(dataFolder) },
+    'services.missing-here': { summary: 'Which of these paths this node lacks.', access: 'work', input: z.object({ paths: hostPaths }), output: hostPaths },
     'services.restart-here': { summary: 'Restart a container on this node.', access: 'work', input: z.object(inContainer), output: z.null() },
   },
   streams: {
     'services.exec-here': {
       summary: 'Run a command in a container on this node.',
       access: 'work',
-      input: z.object({ ...inContainer, command: execCommand }),
+      input: z.object({ ...inContainer, command: execCommand, ...execOptions }),
       upload: 'bytes',
       output: execOutput,
     },

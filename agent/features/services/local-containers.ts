@@ -1,8 +1,10 @@
 /** What containers need on this node besides their supervisor: images, and commands from outside. */
+import { stat } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
-import { CONTAINERS_SKILL, type ContainerGroup } from '#agent/platform/containers.ts';
+import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { bundlesOf, effectiveContainers, imagesOf } from './containers.ts';
@@ -25,7 +27,20 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
   const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
   const [taken] = await engine.takenPorts(name, group);
   if (taken !== undefined) throw new Error(`another program listens on port ${taken}`);
+  const [device] = await missingPaths(Object.values(effectiveContainers(spec)).flatMap(({ devices = [] }) => devices.map(({ source }) => source)));
+  if (device !== undefined) throw new Error(`the device ${device} does not exist`);
   return group;
+}
+
+/** A path in a folder that the agent may not enter does not count as missing. */
+export async function missingPaths(paths: readonly string[]): Promise<readonly string[]> {
+  const isMissing = (path: string): Promise<boolean> =>
+    stat(path).then(
+      () => false,
+      ({ code }: NodeJS.ErrnoException) => code === 'ENOENT' || code === 'ENOTDIR',
+    );
+  const results = await Promise.all(paths.map(isMissing));
+  return paths.filter((_path, index) => results[index]);
 }
 
 /** Loads the images of the services that could move to this node, so that a failover does not wait for them. */
@@ -70,7 +85,7 @@ export async function restartContainer({ platform: { workloads } }: Parts, { nam
 
 export async function* execInContainer(
   { platform: { workloads, members }, records }: Parts,
-  { name, container, command }: Target & { readonly command: readonly string[] },
+  { name, container, command, user, terminal }: Target & ExecOptions & { readonly command: readonly string[] },
   principal: Principal,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
@@ -85,8 +100,12 @@ export async function* execInContainer(
     });
   const child = await workloads
     .containers()
-    .then((engine) => engine.attach(name, container, command))
+    .then((engine) => engine.attach(name, container, command, { user, terminal }))
     .catch((error: unknown) => Promise.reject(refused(error)));
+  if (terminal !== undefined) {
+    for await (const item of driveTerminal(child, readTerminalInput(input), signal)) yield 'code' in item ? item : { stream: 'stdout', ...item };
+    return;
+  }
   const output = new PassThrough({ objectMode: true });
   const copy = async (stream: 'stdout' | 'stderr'): Promise<void> => {
     for await (const chunk of child[stream] as AsyncIterable<Buffer>)

@@ -6,7 +6,15 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { describePrivileges, describeProgram } from './containers.ts';
 import type { ServiceView } from './contract.ts';
 
-const TONES: Readonly<Record<string, Tone>> = { healthy: 'good', starting: 'active', updating: 'active', stopping: 'muted' };
+const TONES: Readonly<Record<string, Tone>> = {
+  healthy: 'good',
+  starting: 'active',
+  updating: 'active',
+  stopping: 'muted',
+  running: 'good',
+  waiting: 'active',
+  completed: 'muted',
+};
 
 export const panels: readonly Panel[] = [
   {
@@ -79,8 +87,17 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       })),
       empty: 'No replica is placed.',
     },
+    ...containersTable(service),
     { kind: 'text', title: 'Log', text: log },
   ];
+}
+
+function containersTable({ spec: { containers }, replicas }: ServiceView): readonly Block[] {
+  if (containers === undefined) return [];
+  const rows = replicas.flatMap(({ node, containers: running = [] }) =>
+    running.map(({ name, state }) => ({ cells: [name, node, stateCell(state), containers[name]?.image ?? null] })),
+  );
+  return [{ kind: 'table', title: 'Containers', columns: ['Container', 'Node', 'State', 'Image'], rows, empty: 'No container has started.' }];
 }
 
 function stateCell(state: string): Cell {

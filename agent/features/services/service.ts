@@ -7,7 +7,7 @@ import type { DataFolder, NodeReport } from './contract.ts';
 import { errors } from './errors.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import { execInContainer, imagesInUse, preloadImages, restartContainer } from './local-containers.ts';
+import { execInContainer, imagesInUse, missingPaths, preloadImages, restartContainer } from './local-containers.ts';
 import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
@@ -71,6 +71,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   return {
     api: {
       'services.images': () => imagesInUse(parts),
+      'services.missing-paths': ({ node, paths }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'services.missing-here', { paths }, { signal }),
       'services.exec': ({ node, input, ...command }, { principal, body, signal }) =>
         platform
           .as(principal)
@@ -98,6 +100,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
     },
     rpc: {
+      'services.missing-here': ({ paths }) => missingPaths(paths),
       'services.restart-here': (target, { principal }) => restartContainer(parts, target, principal),
       'services.report': () => local.report(),
       'services.folders': async () => [...(await folders.list())],

@@ -2,14 +2,14 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import type { ContainerEngine, ContainerGroup, ContainerStatus } from '../containers.ts';
+import type { ContainerEngine, ContainerGroup, ContainerStatus, ExecOptions } from '../containers.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, Driver, ProcessState, ServiceWorkload } from '../workloads.ts';
 import { podmanName } from './container-arguments.ts';
-import { bindTo, containerUnit, type Plan, portLabels, serviceFiles } from './container-files.ts';
-import { listenersOf, whyUnreachable } from './listening.ts';
+import { bindTo, containerUnit, hostPortsOf, type Plan, portLabel, serviceFiles } from './container-files.ts';
+import { isInTheWay, listenersOf, whyUnreachable } from './listening.ts';
 import { execInContainer, installPodman, loadedImages, loadImage, runAsRoot, unloadImage } from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
@@ -134,12 +134,13 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     // The ports of a service that so far ran without containers are not known.
     if (!existsSync(join(this.#root, service)) && (await listUnits(unitOf(service))).length > 0) return [];
     const own = this.#planOf(service).ports;
-    const taken = listenersOf('self').map(({ port, protocol }) => `${String(port)}/${protocol}`);
-    return portLabels(wanted).filter((port) => taken.includes(port) && !own.includes(port));
+    const listeners = listenersOf('self');
+    const taken = hostPortsOf(wanted).filter((port) => listeners.some((listener) => isInTheWay(listener, port)));
+    return taken.map(portLabel).filter((label) => !own.includes(label));
   }
 
-  attach(service: string, container: string | undefined, command: readonly string[]): Spawned {
-    return spawnConfined(execInContainer(podmanName(service, this.#find(service, container)), command), true);
+  attach(service: string, container: string | undefined, command: readonly string[], options: ExecOptions = {}): Spawned {
+    return spawnConfined(execInContainer(podmanName(service, this.#find(service, container)), command, options), true);
   }
 
   async restart(service: string, container: string | undefined): Promise<void> {
@@ -185,7 +186,8 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   /** Podman accepts a published port whether or not the container uses it. */
   #unreachable(service: string, containers: Plan['containers'], statuses: readonly ContainerStatus[]): string | undefined {
     for (const [index, { name, published = [] }] of containers.entries()) {
-      if (published.length === 0 || statuses[index]?.state === 'completed') continue;
+      if (published.length === 0) continue;
+      if (statuses[index]?.state === 'completed') return `container ${name} has exited, so its ports are closed`;
       const why = whyUnreachable(published, listenersOf(this.#read(service, `${name}.pid`) || '0'));
       if (why !== undefined) return `container ${name} ${why}`;
     }

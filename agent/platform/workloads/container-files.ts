@@ -2,11 +2,13 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { SECOND } from '#core/time/time.ts';
-import { type BundledFile, type ContainerGroup, type HealthCheck, localImage } from '../containers.ts';
+import { type BundledFile, type ContainerGroup, type HealthCheck } from '../containers.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import type { ServiceWorkload } from '../workloads.ts';
-import { containerArguments, healthCheckOf, networkName, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
-import { type ContainerMount, publishedPorts, startOrder } from '../container-spec.ts';
+import { containerArguments, healthCheckOf, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
+import { type PublishedPort, publishedPorts, startOrder } from '../container-spec.ts';
+import { bundlePath, file, MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
+import { networkScript } from './container-network.ts';
 import type { PortRange } from './listening.ts';
 import { CONTAINER_DATA, unitOf } from './systemd-driver.ts';
 
@@ -35,20 +37,9 @@ interface Host {
   readonly systemdVersion?: number;
 }
 
-/** Fills an empty volume with the image's folder, as Docker does. An image's links lead nowhere outside it. */
-const FUNCTIONS = `is_empty() { [ -z "$(ls -A "$1")" ]; }
-fill() {
-  is_empty "$1" || return 0
-  root=$(realpath "$(podman image mount "$2")")
-  source=$(realpath -e "$root$3" 2>/dev/null) || source=
-  case $source in "$root"/*) if [ -d "$source" ]; then cp -a "$source/." "$1/" || { find "$1" -mindepth 1 -delete; return 1; }; fi;; esac
-  podman image unmount "$2" >/dev/null
-}`;
-
-export const portLabels = ({ containers }: ContainerGroup): readonly string[] =>
-  publishedPorts(Object.fromEntries(Object.entries(containers).map(([name, { spec }]) => [name, spec]))).flatMap(({ port, protocol, address = '0.0.0.0' }) =>
-    address === '0.0.0.0' ? [`${String(port)}/${protocol}`] : [],
-  );
+export const hostPortsOf = ({ containers }: ContainerGroup): readonly PublishedPort[] =>
+  publishedPorts(Object.fromEntries(Object.entries(containers).map(([name, { spec }]) => [name, spec])));
+export const portLabel = ({ port, protocol }: PublishedPort): string => `${String(port)}/${protocol}`;
 
 /** Paths are relative to the service's folder. */
 export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, host: Host): readonly BundledFile[] {
@@ -69,7 +60,7 @@ export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, ho
         protocol,
       })),
     })),
-    ports: portLabels(group),
+    ports: hostPortsOf(group).map(portLabel),
   };
   return [
     file('plan.json', JSON.stringify(plan)),
@@ -82,15 +73,11 @@ export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, ho
 type Container = ContainerGroup['containers'][string];
 type Named = Container & { readonly name: string; readonly check: HealthCheck | undefined };
 
-const file = (path: string, content: string, mode = 0o600): BundledFile => ({ path, mode, content: Buffer.from(content).toString('base64') });
-const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 const seconds = (ms: number): string => String(Math.ceil(ms / SECOND));
 
 /** Starts the containers in order. It writes what it waits for to `waiting`, and why it gave up to `failure`. */
 function startScript(service: string, ordered: readonly Named[], { folder }: Host): string {
-  const network = networkName(service);
-  // Podman's own isolation also blocks the published ports of the node's other services, so it is only the fallback.
-  const table = `inet ${network.replaceAll('-', '_')}`;
+  const network = networkScript(service);
   const steps = ordered.flatMap(({ name, spec }) => [
     ...Object.entries(spec.dependsOn ?? {}).flatMap(([other, condition]) => {
       if (condition === 'started') return [];
@@ -104,7 +91,7 @@ function startScript(service: string, ordered: readonly Named[], { folder }: Hos
   ]);
   return `cd ${quoted([folder])} || exit
 exec >/dev/null 2>&1
-if [ "$1" = down ]; then podman network rm -f ${network}; nft delete table ${table}; rm -rf ${CONTAINER_DATA}/.files/${service}; exit 0; fi
+if [ "$1" = down ]; then ${network.down}; rm -rf ${CONTAINER_DATA}/.files/${service}; exit 0; fi
 fail() { printf %s "$1" >failure; exit 0; }
 now() { cut -d. -f1 /proc/uptime; }
 is_over() { [ -e "$1.exit" ] && [ "$(systemctl show --value -p LoadState "robonet-container-${service}.$1.service")" != loaded ]; }
@@ -120,13 +107,8 @@ await_completed() {
   until is_over "$1"; do sleep 0.5; done
   [ "$(cat "$1.exit")" = 'exited 0' ] || fail "container $1 did not complete successfully"
 }
-isolate=true; if command -v nft; then isolate=false; fi
-error=$({ install -d -m 700 ${CONTAINER_DATA} && { podman network exists ${network} || podman network create --opt=isolate=$isolate ${network}; }; } 2>&1) || fail "its network cannot be created: $error"
-set -- $(podman network inspect --format='{{(index .Subnets 0).Gateway}} {{.NetworkInterface}}' ${network})
-echo "$1" >gateway
-if [ $isolate = false ]; then
-  error=$(nft "table ${table}; delete table ${table}; table ${table} { chain forward { type filter hook forward priority -1; oifname $2 iifname != $2 ct state new ct status & dnat == 0 drop; }; }" 2>&1) || fail "its network cannot be isolated: $error"
-fi
+error=$(install -d -m 700 ${CONTAINER_DATA} 2>&1) || fail "$error"
+${network.up}
 ${steps.join('\n')}
 rm waiting
 `;
@@ -136,7 +118,7 @@ function containerFiles(service: ServiceWorkload, { name, spec, image, check }: 
   const { folder, hasMemoryController } = host;
   const resolve = resolverOf(service.secrets ?? {});
   const container = podmanName(service.name, name);
-  const mounts = mountsOf(service, { name, spec, image, check }, folder);
+  const mounts = mountsOf(service, { name, spec, image }, folder);
   // An inherited variable would also be Podman's, and an environment file has no line breaks.
   const variables = Object.entries(spec.environment ?? {}).map(([variable, value]) => ({ variable, value: resolve(value) }));
   const isPlain = ({ value }: { value: string }): boolean => !/[\r\n]/.test(value) && Buffer.byteLength(value) < LINE_BYTES_MAX;
@@ -179,7 +161,7 @@ function containerFiles(service: ServiceWorkload, { name, spec, image, check }: 
   const remove = `podman rm --force --ignore --depend`;
   const forget = stored.map(({ id }) => `podman secret rm ${id} >/dev/null 2>&1 || true`);
   const text = `set -e; cd ${quoted([folder])}
-${FUNCTIONS}
+${MOUNT_FUNCTIONS}
 case $1 in
 launch) rm -f ${name}.exit; exec ${quoted(launch)};;
 run)
@@ -200,58 +182,4 @@ esac
     ...stored.map(({ id, value }) => file(id, value)),
     ...mounts.flatMap((mount) => mount.files ?? []),
   ];
-}
-
-interface Mounted {
-  readonly option: string;
-  /** Shell commands that prepare the source. */
-  readonly steps: readonly string[];
-  readonly files?: readonly BundledFile[];
-}
-
-/** No source lies inside another, so a container cannot replace one with a link. */
-function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [] }, image }: Named, folder: string): readonly Mounted[] {
-  const resolve = resolverOf(service.secrets ?? {});
-  const unnamed = image.volumes
-    .filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)))
-    .map((target): ContainerMount => ({
-      type: 'volume',
-      source: `_${name}${target.replace(/[^\w.]/g, '-').slice(0, 60)}-${hash('sha256', target).slice(0, 8)}`,
-      target,
-    }));
-  return [...mounts, ...unnamed].map((mount, index): Mounted => {
-    const bind = (source: string, ...options: readonly string[]): string =>
-      `--volume=${source}:${mount.target}:${[mount.type === 'text' || ('readOnly' in mount && mount.readOnly === true) ? 'ro' : 'rw', ...options].join()}`;
-    switch (mount.type) {
-      case 'volume': {
-        const given = new Map(Object.entries(service.volumes?.paths ?? {})).get(mount.source);
-        const source = given ?? join(CONTAINER_DATA, service.name, mount.source);
-        const path = quoted([source]);
-        const steps = [
-          ...(given === undefined ? [`mkdir -p ${path}`] : []),
-          ...(mount.files === undefined ? [] : [`if is_empty ${path}; then cp -a ${bundlePath(mount.files)}/. ${path}; fi`]),
-          ...(mount.noCopy === true ? [] : [`fill ${quoted([source, localImage(image.digest), mount.target])}`]),
-        ];
-        return { option: bind(source, 'nosuid', 'nodev'), steps };
-      }
-      case 'host': {
-        const path = quoted([mount.source]);
-        return { option: bind(mount.source, mount.propagation ?? 'rprivate'), steps: [`[ -e ${path} ] || mkdir -p ${path}`] };
-      }
-      case 'tmpfs': {
-        const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
-        return { option: `--tmpfs=${mount.target}:rw,nosuid,nodev,mode=${(mount.mode ?? 0o1777).toString(8)}${size}`, steps: [] };
-      }
-      case 'files': {
-        // /run is small and noexec.
-        const parent = join(CONTAINER_DATA, '.files', service.name);
-        const copy = join(parent, `${name}.${String(index)}`);
-        return { option: bind(copy, 'nosuid', 'nodev'), steps: [`mkdir -p ${parent}; rm -rf ${copy}; cp -a ${bundlePath(mount.source)} ${copy}`] };
-      }
-      case 'text': {
-        const path = `${name}.${String(index)}.text`;
-        return { option: bind(join(folder, path), 'nosuid', 'nodev'), steps: [], files: [file(path, resolve(mount.content), mount.mode ?? 0o444)] };
-      }
-    }
-  });
 }

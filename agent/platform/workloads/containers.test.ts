@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
 import { serviceFiles } from './container-files.ts';
-import { listenersIn, whyUnreachable } from './listening.ts';
+import { isInTheWay, listenersIn, whyUnreachable } from './listening.ts';
 import { containerGrants, containerSpec, isBoundToNode, startOrder } from '../container-spec.ts';
 
 const image = { digest: `sha256:${'a'.repeat(64)}`, volumes: [] };
@@ -77,4 +77,15 @@ test.each([
     { first: 443, count: 1, protocol: 'tcp' },
   ] as const;
   expect(whyUnreachable(published, listenersIn(`   0: ${socket} 00000000:00000000\n`, 'tcp'))).toBe(why);
+});
+
+test.each([
+  ['3500007F', undefined, true],
+  ['3500007F', '127.0.0.1', false],
+  ['0100007F', '127.0.0.1', true],
+  ['00000000', '192.168.1.2', true],
+  ['0'.repeat(32), '127.0.0.1', true],
+])('a listener at %s takes the port at %s: %s', (socket, address, isTaken) => {
+  const [listener] = listenersIn(`   0: ${socket}:0035 00000000:0000 07 0\n`, 'udp');
+  expect(isInTheWay(listener, { port: 53, protocol: 'udp', address })).toBe(isTaken);
 });

@@ -1,5 +1,6 @@
 /** The ports on which the programs of a network namespace listen, from /proc. */
 import { readFileSync } from 'node:fs';
+import type { PublishedPort } from '../container-spec.ts';
 
 type Protocol = 'tcp' | 'udp';
 
@@ -7,6 +8,8 @@ export interface Listener {
   readonly port: number;
   readonly protocol: Protocol;
   readonly isLoopback: boolean;
+  /** Hexadecimal, in little-endian words. */
+  readonly address: string;
 }
 
 /** Ports inside a container that the node publishes. */
@@ -26,6 +29,7 @@ export function listenersIn(table: string, protocol: Protocol): readonly Listene
     port: Number.parseInt(port, 16),
     protocol,
     isLoopback: LOOPBACK.test(address),
+    address,
   }));
 }
 
@@ -41,6 +45,13 @@ export function listenersOf(process: string): readonly Listener[] {
     }
   };
   return (['tcp', 'udp'] as const).flatMap((protocol) => listenersIn(read(protocol) + read(`${protocol}6`), protocol));
+}
+
+/** Whether the port cannot be bound. An IPv6 address is not compared. */
+export function isInTheWay(listener: Listener, { port, protocol, address = '0.0.0.0' }: PublishedPort): boolean {
+  if (listener.port !== port || listener.protocol !== protocol) return false;
+  if (address === '0.0.0.0' || /^0+$/.test(listener.address)) return true;
+  return Buffer.from(listener.address, 'hex').reverse().join('.') === address;
 }
 
 /** One port is enough, because many images use some of theirs only after their setup. */

@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { IMAGE_REPOSITORY, localImage } from '../containers.ts';
+import { type ExecOptions, IMAGE_REPOSITORY, localImage } from '../containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { carryOut, type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';
@@ -10,6 +10,7 @@ import { systemdRun } from '../sandbox/systemd-run.ts';
 import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import { RUN_OPTIONS } from './container-arguments.ts';
+import { inTerminal } from './terminal.ts';
 
 /** Its warnings would mix with the command's own errors. */
 const QUIET_PODMAN = ['podman', '--log-level=error'];
@@ -41,9 +42,15 @@ export async function unloadImage(digest: string): Promise<void> {
   await runAsRoot('removal of an image', ['/bin/sh', '-c', 'podman rmi --ignore "$1" || [ $? = 2 ]', 'sh', localImage(digest)]);
 }
 
-export function execInContainer(container: string, command: readonly string[]): Confined {
+export function execInContainer(container: string, command: readonly string[], { user, terminal }: ExecOptions): Confined {
   const name = `robonet-task-${randomBytes(8).toString('hex')}.service`;
-  const words = wordsOf({ command: [...QUIET_PODMAN, 'exec', '--interactive', '--', container, ...command] });
+  // Podman would take Ctrl-P as the start of its sequence for detaching.
+  const options = [
+    ...(user === undefined ? [] : [`--user=${user}`]),
+    ...(terminal === undefined ? [] : ['--tty', '--detach-keys=', `--env=TERM=${terminal.term}`]),
+  ];
+  const exec = [...QUIET_PODMAN, 'exec', '--interactive', ...options, '--', container, ...command];
+  const words = wordsOf({ command: terminal === undefined ? exec : inTerminal(exec, terminal) });
   return attachedUnit({ name, description: `roboNet command in ${container}`, properties: ['LogLevelMax=notice'], command: words }, undefined);
 }
 

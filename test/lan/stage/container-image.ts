@@ -17,16 +17,24 @@ export interface TinyImage {
   readonly text: string;
   /** In Docker's words. Default: this machine's. */
   readonly architecture?: string;
+  /** Further programs of this machine. */
+  readonly programs?: readonly string[];
   /** Further fields of its configuration, such as `Volumes` or `Healthcheck`. */
   readonly config?: Readonly<Record<string, unknown>>;
 }
 
 /** The archive that `docker save` would write. `/data` belongs to user 1000 and holds the file `seed`. */
-export async function tinyImage({ name, text, architecture = process.arch === 'x64' ? 'amd64' : process.arch, config }: TinyImage): Promise<Buffer> {
-  const libraries = (await runChecked(['ldd', BUSYBOX])).stdout.match(/\/\S+/g) ?? [];
+export async function tinyImage({
+  name,
+  text,
+  architecture = process.arch === 'x64' ? 'amd64' : process.arch,
+  programs = [],
+  config,
+}: TinyImage): Promise<Buffer> {
+  const libraries = (await runChecked(['ldd', BUSYBOX, ...programs])).stdout.match(/\/\S+(?= \()/g) ?? [];
   const layers = [
     await tarOf([
-      ...[BUSYBOX, ...libraries].map((path): Entry => [{ name: path.slice(1), mode: 0o755 }, readFileSync(path)]),
+      ...[...new Set([BUSYBOX, ...programs, ...libraries])].map((path): Entry => [{ name: path.slice(1), mode: 0o755 }, readFileSync(path)]),
       ...APPLETS.map((applet): Entry => [{ name: `bin/${applet}`, type: 'symlink', linkname: 'busybox' }]),
       [{ name: 'tmp', type: 'directory', mode: 0o1777 }],
       [{ name: 'data', type: 'directory', uid: 1000, gid: 1000 }],

@@ -1,0 +1,121 @@
+/** A container's mounts, as options of `podman run` and the shell commands that prepare their sources. Pure. */
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import type { ContainerMount } from '../container-spec.ts';
+import { type BundledFile, type ContainerGroup, localImage } from '../containers.ts';
+import type { ServiceWorkload } from '../workloads.ts';
+import { quoted, resolverOf } from './container-arguments.ts';
+import { CONTAINER_DATA } from './systemd-driver.ts';
+
+export const file = (path: string, content: string, mode = 0o600): BundledFile => ({ path, mode, content: Buffer.from(content).toString('base64') });
+export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
+
+/**
+ * `fill VOLUME IMAGE FOLDER` fills an empty volume with the image's folder, as Docker does. An image's links lead nowhere outside it.
+ * `give VOLUME IMAGE USER` hands a new volume to the container's user, who under Docker would have been given a folder with mkdir and chown.
+ * `host_path PATH` creates a missing folder, as Docker does, but not in the place of a disk that is not mounted.
+ */
+export const MOUNT_FUNCTIONS = `is_empty() { [ -z "$(ls -A "$1")" ]; }
+is_new() { is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; }
+fill() {
+  is_empty "$1" || return 0
+  root=$(realpath "$(podman image mount "$2")")
+  source=$(realpath -e "$root$3" 2>/dev/null) || source=
+  case $source in "$root"/*) if [ -d "$source" ]; then cp -a "$source/." "$1/" || { find "$1" -mindepth 1 -delete; return 1; }; fi;; esac
+  podman image unmount "$2" >/dev/null
+}
+give() {
+  user=\${3:-$(podman image inspect --format='{{.Config.User}}' "$2")}
+  case $user in '' | 0 | 0:* | root | root:*) return 0;; esac
+  if [ -z "$3" ] && [ "$(stat -c %u "$1")" != 0 ]; then return 0; fi
+  case $user in *[!0-9:]*)
+    root=$(realpath "$(podman image mount "$2")")
+    accounts=$(realpath -e "$root/etc/passwd") || accounts=
+    case $accounts in "$root"/*) [ -f "$accounts" ];; *) false;; esac || accounts=/dev/null
+    user=$(awk -F: -v name="\${user%%:*}" '$1 == name || $3 == name { print ($3 + 0) ":" ($4 + 0); exit }' "$accounts")
+    podman image unmount "$2" >/dev/null;;
+  esac
+  [ -z "$user" ] || chown -hR -- "$user" "$1"
+}
+host_path() {
+  ls -d "$1/." >/dev/null 2>&1 || true
+  part=$(realpath -m "$1")
+  while [ "$part" != / ]; do
+    if findmnt --fstab --mountpoint "$part" >/dev/null 2>&1 && ! mountpoint -q "$part"; then refuse "the disk for $part is not mounted"; fi
+    case $part in /media/*/*) if [ ! -e "$part" ] && owner=\${part%/*} && id -- "\${owner#/media/}" >/dev/null 2>&1; then refuse "the disk for $part is not mounted"; fi;; esac
+    part=$(dirname "$part")
+  done
+  [ ! -e "$1" ] || return 0
+  case $1 in /dev/* | /proc/* | /sys/*) refuse "$1 does not exist";; esac
+  mkdir -p "$1"
+}
+refuse() { echo "$1" >&2; exit 1; }`;
+
+/** Docker would create a folder under these names, on which the node's own programs then fail. Debian 13 has no /etc/timezone. */
+const STAND_INS: Readonly<Record<string, string>> = {
+  '/etc/timezone': "realpath /etc/localtime | sed 's|.*/zoneinfo/||; s|^/.*|Etc/UTC|'",
+  '/run/docker.sock': 'true',
+  '/var/run/docker.sock': 'true',
+};
+
+type Named = ContainerGroup['containers'][string] & { readonly name: string };
+
+interface Mounted {
+  readonly option: string;
+  /** Shell commands that prepare the source. */
+  readonly steps: readonly string[];
+  readonly files?: readonly BundledFile[];
+}
+
+/** No source lies inside another, so a container cannot replace one with a link. */
+export function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [], user = '' }, image }: Named, folder: string): readonly Mounted[] {
+  const resolve = resolverOf(service.secrets ?? {});
+  const unnamed = image.volumes
+    .filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)))
+    .map((target): ContainerMount => ({
+      type: 'volume',
+      source: `_${name}${target.replace(/[^\w.]/g, '-').slice(0, 60)}-${hash('sha256', target).slice(0, 8)}`,
+      target,
+    }));
+  return [...mounts, ...unnamed].map((mount, index): Mounted => {
+    const bind = (source: string, ...options: readonly string[]): string =>
+      `--volume=${source}:${mount.target}:${[mount.type === 'text' || ('readOnly' in mount && mount.readOnly === true) ? 'ro' : 'rw', ...options].join()}`;
+    switch (mount.type) {
+      case 'volume': {
+        const given = new Map(Object.entries(service.volumes?.paths ?? {})).get(mount.source);
+        const source = given ?? join(CONTAINER_DATA, service.name, mount.source);
+        const path = quoted([source]);
+        const steps = [
+          ...(given === undefined ? [`mkdir -p ${path}`] : []),
+          `if is_new ${path}; then was_new=true; else was_new=false; fi`,
+          ...(mount.files === undefined ? [] : [`if is_empty ${path}; then cp -a ${bundlePath(mount.files)}/. ${path}; fi`]),
+          ...(mount.noCopy === true ? [] : [`fill ${quoted([source, localImage(image.digest), mount.target])}`]),
+          ...(mount.readOnly === true ? [] : [`if $was_new; then give ${quoted([source, localImage(image.digest), user])}; fi`]),
+        ];
+        return { option: bind(source, 'nosuid', 'nodev'), steps };
+      }
+      case 'host': {
+        const path = quoted([mount.source]);
+        const [propagation, standIn] = [mount.propagation ?? 'rprivate', STAND_INS[mount.source]];
+        if (standIn === undefined) return { option: bind(mount.source, propagation), steps: [`host_path ${path}`] };
+        const link = `${name}.${String(index)}.host`;
+        const step = `rm -f ${link}; if [ -f ${path} ] || [ -S ${path} ]; then ln -s ${path} ${link}; else ${standIn} >${link}; fi`;
+        return { option: bind(join(folder, link), propagation), steps: [step] };
+      }
+      case 'tmpfs': {
+        const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
+        return { option: `--tmpfs=${mount.target}:rw,nosuid,nodev,mode=${(mount.mode ?? 0o1777).toString(8)}${size}`, steps: [] };
+      }
+      case 'files': {
+        // /run is small and noexec.
+        const parent = join(CONTAINER_DATA, '.files', service.name);
+        const copy = join(parent, `${name}.${String(index)}`);
+        return { option: bind(copy, 'nosuid', 'nodev'), steps: [`mkdir -p ${parent}; rm -rf ${copy}; cp -a ${bundlePath(mount.source)} ${copy}`] };
+      }
+      case 'text': {
+        const path = `${name}.${String(index)}.text`;
+        return { option: bind(join(folder, path), 'nosuid', 'nodev'), steps: [], files: [file(path, resolve(mount.content), mount.mode ?? 0o444)] };
+      }
+    }
+  });
+}
