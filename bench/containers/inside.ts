@@ -75,7 +75,7 @@ async function startRobonet(image: Buffer): Promise<System> {
     hosts,
     version: (await sh(server, 'podman --version')).trim(),
     prepare: async () => void (await sh(server, 'robonet image push -', image)),
-    start: (port, on) => `robonet service run web${port} --detach --image ${IMAGE} --port ${port}:8080 ${on.map(({ name }) => `--on ${name}`).join(' ')}`,
+    start: (port, on) => ['robonet service run', `web${port} --detach --image ${IMAGE} --port ${port}:8080`, ...on.map(({ name }) => `--on ${name}`)].join(' '),
     stop: (port) => `robonet service stop web${port}`,
     isReady: `robonet service list web8080 --check; [ $(robonet nodes --json | grep -o '"liveness": *"up"' | wc -l) = 3 ]`,
   };
