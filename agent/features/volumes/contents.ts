@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Demand } from './contract.ts';
-import { refused } from './errors.ts';
+import { refused, unavailable } from './errors.ts';
 import { createFolder, deleteFolders, missingFolders, setAside } from './folders.ts';
 import { localFolderOf, type LocalSet } from './local-set.ts';
 import { type VolumeKind, volumesOfKind } from './records.ts';
@@ -20,12 +20,18 @@ export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void>
   const { record } = set;
   if (record.holder !== self || record.waitMs > 0) throw refused(`the volumes of ${service} are changing their holder`, 'Try again.');
   if (copy.lives.includes(record.epoch)) return;
-  const hasBase = record.base !== null && copy.snapshots.includes(record.base);
-  // Snapshots of this epoch show that the subvolume existed, and had more than its base.
-  const wasLost = copy.snapshots.some((id) => Number.parseInt(id, 10) === record.epoch);
-  if (hasBase && !wasLost) return copy.createLive(record.epoch, record.base);
-  if (!mayBeEmpty && volumesOfKind(record, 'replicated').length > 0) throw missing(service, 'its volumes');
-  await copy.createLive(record.epoch, null);
+  if (!mayBeEmpty && isLiveLost(set)) throw missing(service, 'its volumes');
+  await copy.createLive(record.epoch, usableBase(set));
+}
+
+/** The copy must be loaded. */
+export function isLiveLost(set: LocalSet): boolean {
+  return volumesOfKind(set.record, 'replicated').length > 0 && !set.copy.lives.includes(set.record.epoch) && usableBase(set) === null;
+}
+
+/** Snapshots of this epoch show that its subvolume existed, and had more than the base. */
+function usableBase({ copy: { snapshots }, record: { base, epoch } }: LocalSet): string | null {
+  return base !== null && snapshots.includes(base) && !snapshots.some((id) => Number.parseInt(id, 10) === epoch) ? base : null;
 }
 
 /** A volume that is replicated stays so if btrfs fails, and the service then does not start. */
@@ -66,9 +72,9 @@ export function asidePathOf({ parts }: LocalSet, path: string): string {
   return path.replace(/[^/]+$/, (name) => `.${name}.replaced-${String(parts.platform.clock.now().wall)}`);
 }
 
-function missing(service: string, what: string): Error {
-  return refused(
-    `${service} does not start, because this node has lost ${what}`,
+export function missing(service: string, what: string): Error {
+  return unavailable(
+    `${service} cannot run, because its holder has lost ${what}`,
     `Connect the data disk, or use another copy with \`robonet volume move ${service} --to NODE --accept-loss\`, or run \`robonet volume import\`.`,
   );
 }

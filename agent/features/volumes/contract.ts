@@ -4,9 +4,10 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { errors } from './errors.ts';
-import { serviceName, snapshotId, volumeKind, volumeName } from './records.ts';
+import { serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
+const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
 const dryRun = z.boolean().default(false);
 const ageMs = z.number().min(0).nullable().describe('time since the holder had the same contents; null if unknown');
 const snapshots = z.array(snapshotId).max(200).readonly();
@@ -48,6 +49,8 @@ export type Report = z.infer<typeof report>;
 
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
+const inventory = z.object({ volumes: z.array(ofVolume.extend({ kind: volumeKind, isInUse: z.boolean() })), removed: z.array(ofVolume) });
+export type Inventory = z.infer<typeof inventory>;
 const progress = z.object({ text: z.string() });
 
 /** What a service asks of its volumes. */
@@ -104,7 +107,7 @@ export const contract = {
       summary: 'Create a volume from the tar archive in the body, or replace its contents. The earlier contents are kept.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ volume: reference, on: nodeReference.optional(), dryRun }),
+      input: z.strictObject({ volume: reference, on: nodeReference.optional(), isLocal: isLocal.default(false), dryRun }),
       output: imported,
     },
     'volumes.export': {
@@ -114,6 +117,20 @@ export const contract = {
       input: z.strictObject({ volume: reference, snapshot: snapshotId.optional() }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
+    },
+    'volumes.inventory': {
+      summary: 'The volumes that exist and those that were removed. Without a quorum, as far as this node knows.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: inventory,
+    },
+    'volumes.checkpoint': {
+      summary: "A snapshot of a service's replicated volumes as they are now. It is kept for a minute, and as long as it is exported.",
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ volume: reference }),
+      output: snapshotId,
     },
     'volumes.remove': {
       summary: 'Delete the volumes of a stopped service, with all copies and snapshots.',
@@ -135,9 +152,16 @@ export const contract = {
     'volumes.renew': {
       summary: "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
       access: 'member',
-      input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs }),
-      output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable() }),
+      input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs, isBroken: z.boolean() }),
+      output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable(), failure: z.string().nullable() }),
     },
+    'volumes.swap': {
+      summary: "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
+      access: 'member',
+      input: ofService.extend({ revision: z.int(), value: volumeSet }),
+      output: z.int().nullable(),
+    },
+    'volumes.snapshot': { summary: 'Take a snapshot of the volumes that this node holds.', access: 'work', input: ofService, output: snapshotId },
     'volumes.take-over': {
       summary: 'Become the holder with the copy on this node.',
       access: 'work',
@@ -155,7 +179,7 @@ export const contract = {
     },
     'volumes.hand-over': { summary: 'Move the volumes that this node holds.', access: 'work', input: ofService.extend({ to: z.string() }), output: progress },
     'volumes.roll-back': {
-      summary: 'Restore a snapshot on the holder. Yields the snapshot that undoes it.',
+      summary: 'Restore a snapshot on the holder. Yields the snapshot that undoes it, if any.',
       access: 'work',
       activity: 'files',
       input: ofService.extend({ snapshot: snapshotId }),
@@ -165,7 +189,7 @@ export const contract = {
       summary: 'Fill a volume on its holder from a tar archive. Yields where the earlier contents are.',
       access: 'work',
       activity: 'files',
-      input: ofVolume,
+      input: ofVolume.extend({ isLocal }),
       upload: 'bytes',
       output: z.object({ undo: z.string().nullable() }),
     },
@@ -183,6 +207,7 @@ export const contract = {
     VOLUME_CHANGES_LOST: 'a standby took over, and lacks the last changes of the former holder',
     VOLUME_CHANGES_KEPT: 'a former holder has kept its unreplicated changes as a snapshot',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
+    VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
     VOLUME_LAGGING: "a standby's copy of a volume is out of date",
     VOLUME_UNPROTECTED: 'a volume has no standby, although it has not opted out of copies',
     VOLUME_DISK_LOW: 'the disk that holds volumes is nearly full',

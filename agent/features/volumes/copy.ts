@@ -1,44 +1,69 @@
 /**
  * This node's copy of a service's replicated volumes: `live-EPOCH` is the holder's subvolume with one folder for each volume,
- * `snapshots/` has read-only subvolumes, and a file in `partial/` marks one that is not complete.
+ * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete.
  */
 import { join } from 'node:path';
 import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { POOL, type Pool } from './pool.ts';
 import { historyOf, type Label, newestOf, nextSnapshotId, SNAPSHOT_ID, surplusSnapshots } from './snapshots.ts';
 
+/** A received stream chooses its own names, and may have left a link to another subvolume. `keep` deletes all snapshots but its arguments. */
 const PRELUDE = `mountpoint -q ${POOL} || { echo 'the file system of volumes is not mounted' >&2; exit 1; }
 [ -d "$1/partial" ] || mkdir -p "$1/snapshots" "$1/partial"; cd "$1"; shift
-drop() { for each; do [ ! -e "$each" ] || btrfs subvolume delete "$each" >/dev/null 2>&1 || rm -rf "$each"; done; }
+drop() { for each; do if [ -L "$each" ]; then rm "$each"; elif [ -e "$each" ]; then btrfs subvolume delete "$each" >/dev/null 2>&1 || rm -rf "$each"; fi; done; }
+keep() { for path in snapshots/* snapshots/.[!.]* snapshots/..?*; do
+  for id; do [ "$path" != "snapshots/$id" ] || [ -L "$path" ] || continue 2; done; drop "$path"; done; }
 field() { btrfs subvolume show "$1" | sed -n "s/^[[:space:]]*$2:[[:space:]]*//p"; }
 `;
 
-const LOAD = `for id in $(ls partial); do drop "snapshots/$id"; rm "partial/$id"; done; ls snapshots; ls`;
+const LOAD = 'for marker in partial/*; do [ ! -L "$marker" ] || { earlier=$(readlink "$marker"); keep $earlier; rm "$marker"; }; done; ls snapshots; ls';
 
-/** A subvolume's generation shows a change only after a sync. Arguments: live, the last snapshot or nothing, the new one, surplus ones. */
-const SNAPSHOT = `if [ -n "$2" ]; then
-  btrfs filesystem sync .; now=$(field "$1" Generation); then=$(field "snapshots/$2" 'Gen at creation')
-  [ "\${now:?}" -gt "\${then:?}" ] || exit 0
+/** A subvolume's generation shows a change only after a sync. Arguments: live, its volumes, the last snapshot or nothing, the new one, surplus ones. */
+const SNAPSHOT = `for name in $2; do [ -d "$1/$name" ] || { echo lost; exit 0; }; done
+if [ -n "$3" ]; then
+  btrfs filesystem sync .; now=$(field "$1" Generation); then=$(field "snapshots/$3" 'Gen at creation')
+  [ "\${now:?}" -gt "\${then:?}" ] || { echo "$now"; exit 0; }
 fi
-btrfs subvolume snapshot -r "$1" "snapshots/$3" >/dev/null; echo taken; shift 3; cd snapshots; drop "$@"`;
+btrfs subvolume snapshot -r "$1" "snapshots/$4" >/dev/null; echo taken; shift 4; cd snapshots; drop "$@"`;
 
-/** The stream chooses its own names, so whatever else it has made is deleted. Arguments: the new snapshot, then those to keep. */
+/** The marker is a link, which a power cut cannot leave without its text. Arguments: the new snapshot, and the list of earlier ones. */
+const RECEIVE = 'ln -sT "$2" "partial/$1"; exec btrfs receive -q -e --chroot snapshots';
+
+/** Arguments: the new snapshot, then those to keep. */
 const COMMIT = `[ ! -L "snapshots/$1" ] && [ "$(btrfs property get -ts "snapshots/$1" ro)" = ro=true ] || { echo 'the stream is incomplete' >&2; exit 1; }
-for path in snapshots/* snapshots/.[!.]*; do case " $* " in *" \${path#snapshots/} "*) ;; *) [ -L "$path" ] && rm "$path" || drop "$path" ;; esac; done
-rm "partial/$1"; btrfs filesystem sync .`;
+for id; do [ -d "snapshots/$id" ] && [ ! -L "snapshots/$id" ] || { echo 'the stream has changed an earlier snapshot' >&2; exit 1; }; done
+keep "$@"; rm "partial/$1"; btrfs filesystem sync .`;
+
+interface SnapshotRequest {
+  readonly epoch: number;
+  readonly wall: number;
+  /** The volumes that it must contain. */
+  readonly volumes: readonly string[];
+  /** Snapshots that thinning must keep. */
+  readonly needed: readonly (string | null | undefined)[];
+  readonly label: Label | undefined;
+}
 
 /** Calls that change it must not overlap. */
 export class Copy {
   snapshots: readonly string[] = [];
   /** The epochs in which this node was the holder, and whose subvolume it still has. */
   lives: readonly number[] = [];
-  isLoaded = false;
+  /** The generation of the holder's subvolume, if the last look found it unchanged. */
+  quietGeneration: number | undefined;
+  /** The mount of the pool from which the lists were read. */
+  #loadedFrom: number | undefined;
   readonly #pool: Pool;
   readonly #path: string;
 
   constructor(pool: Pool, folderName: string) {
     this.#pool = pool;
     this.#path = join(POOL, folderName);
+  }
+
+  get isLoaded(): boolean {
+    return this.#loadedFrom === this.#pool.mounts;
   }
 
   livePath(epoch: number): string {
@@ -50,12 +75,12 @@ export class Copy {
   }
 
   async load(): Promise<void> {
-    if (this.isLoaded) return;
     await this.#pool.open();
+    if (this.isLoaded) return;
     const names = (await runAsRoot(this.#script(LOAD, []))).split('\n');
     this.snapshots = names.filter((name) => SNAPSHOT_ID.test(name));
     this.lives = names.flatMap((name) => (/^live-\d+$/.test(name) ? [Number(name.slice('live-'.length))] : []));
-    this.isLoaded = true;
+    this.#loadedFrom = this.#pool.mounts;
   }
 
   /** From a snapshot, or empty. */
@@ -65,12 +90,18 @@ export class Copy {
     this.lives = [...this.lives, epoch];
   }
 
-  /** Takes one if there are changes or a label, and thins the others, except those `needed`. Returns the newest. */
-  async snapshot(epoch: number, wall: number, needed: readonly (string | null | undefined)[], label?: Label): Promise<string> {
+  /** Takes one if there are changes or a label, and thins the others. Returns the newest, or undefined if a volume is missing. */
+  async snapshot({ epoch, wall, volumes, needed, label }: SnapshotRequest): Promise<string | undefined> {
     const last = label === undefined ? this.#lastOf(epoch) : undefined;
     const id = nextSnapshotId(this.snapshots, epoch, wall, label);
     const surplus = surplusSnapshots([...this.snapshots, id], [...needed, id]);
-    if ((await this.#change(SNAPSHOT, [this.livePath(epoch), last ?? '', id, ...surplus])) === '') return last ?? id;
+    this.quietGeneration = undefined;
+    const outcome = (await this.#change(SNAPSHOT, [this.livePath(epoch), volumes.join(' '), last ?? '', id, ...surplus])).trim();
+    if (outcome === 'lost') return undefined;
+    if (outcome !== 'taken') {
+      this.quietGeneration = Number(outcome);
+      return last;
+    }
     this.snapshots = [...this.snapshots.filter((other) => !surplus.includes(other)), id];
     return id;
   }
@@ -79,11 +110,22 @@ export class Copy {
   async retire(epoch: number, passedOn: readonly (string | null)[], wall: number): Promise<string | undefined> {
     const last = this.#lastOf(epoch);
     const id = nextSnapshotId(this.snapshots, epoch, wall, 'unreplicated');
-    const isKept = (await this.#change(SNAPSHOT, [this.livePath(epoch), last !== undefined && passedOn.includes(last) ? last : '', id])) !== '';
+    const isKept = (await this.#change(SNAPSHOT, [this.livePath(epoch), '', last !== undefined && passedOn.includes(last) ? last : '', id])) === 'taken\n';
     if (isKept) this.snapshots = [...this.snapshots, id];
     await this.#change('drop "$1"', [this.livePath(epoch)]);
     this.lives = this.lives.filter((other) => other !== epoch);
     return isKept ? id : undefined;
+  }
+
+  /** Keeps the labelled snapshots, the latest, and those `needed`. Returns how many it has deleted. */
+  async dropOlderHalf(needed: readonly (string | null | undefined)[]): Promise<number> {
+    const spare = historyOf(this.snapshots)
+      .slice(0, -LIMITS.latestSnapshots)
+      .flatMap(({ id, label }) => (label === null && !needed.includes(id) ? [id] : []));
+    const dropped = spare.slice(0, Math.ceil(spare.length / 2));
+    if (dropped.length > 0) await this.#change('cd snapshots; drop "$@"; btrfs filesystem sync .', dropped);
+    this.snapshots = this.snapshots.filter((id) => !dropped.includes(id));
+    return dropped.length;
   }
 
   send(id: string, parent: string | undefined): AsyncIterable<Uint8Array> {
@@ -94,13 +136,14 @@ export class Copy {
   async receive(id: string, input: AsyncIterable<Uint8Array>, confirm: () => void, needed: readonly (string | null)[]): Promise<void> {
     const kept = [...this.snapshots, id];
     const surplus = surplusSnapshots(kept, [...needed, id]);
-    this.isLoaded = false; // after a failure, loading deletes what was received
-    await runAsRoot({ ...this.#script(': >"partial/$1"; exec btrfs receive -q -e --chroot snapshots', [id]), input, confinedTo: POOL });
+    const { mounts } = this.#pool;
+    this.#loadedFrom = undefined; // after a failure, loading deletes what was received
+    await runAsRoot({ ...this.#script(RECEIVE, [id, ['earlier:', ...this.snapshots].join(' ')]), input, confinedTo: POOL });
     confirm();
     const remaining = kept.filter((other) => !surplus.includes(other));
     await this.#change(COMMIT, [id, ...remaining]);
     this.snapshots = remaining;
-    this.isLoaded = true;
+    this.#loadedFrom = mounts;
   }
 
   /** The names of the volumes in a snapshot. */
@@ -120,7 +163,7 @@ export class Copy {
   /** After a failure, the lists may be wrong until the next `load`. */
   #change(script: string, words: readonly string[]): Promise<string> {
     return runAsRoot(this.#script(script, words)).catch((error: unknown) => {
-      this.isLoaded = false;
+      this.#loadedFrom = undefined;
       throw error;
     });
   }

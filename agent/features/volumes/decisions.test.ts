@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { chooseStandbys, chooseSuccessor } from './choices.ts';
-import { newestOf, nextSnapshotId, parseSnapshot, surplusSnapshots } from './snapshots.ts';
+import { handedOver, takenOver } from './lease.ts';
+import { changeBy } from './record-writes.ts';
+import { isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, surplusSnapshots } from './snapshots.ts';
 
 function thinned(times, first = []) {
   return times.reduce((ids, at) => {
@@ -43,4 +45,34 @@ test('the standby with the newest recent copy takes over, unless the holder is p
   expect(chooseSuccessor(set, copies)).toBe('c');
   expect(chooseSuccessor(set, [copy('b', '1-4-0', null), copy('c', '1-5-0', 61_000)])).toBeUndefined();
   for (const flag of ['isPinned', 'isPaused']) expect(chooseSuccessor({ ...set, [flag]: true }, copies)).toBeUndefined();
+});
+
+test('a restore by time skips a later snapshot that a wrong clock has dated too early', () => {
+  expect(snapshotAsOf(['1-1-5000', '1-2-6000', '1-3-10', '1-4-7000'], 6_500_000)?.id).toBe('1-2-6000');
+});
+
+test('a standby is ahead if it has a snapshot of this epoch that the holder has lost', () => {
+  expect([isAhead('2-5-0', '2-4-0', 2), isAhead('2-5-0', '2-5-9', 2), isAhead('2-1-0', '1-9-0', 2), isAhead('2-1-0', undefined, 2)]).not.toContain(false);
+  expect([isAhead('2-5-0', '2-5-0', 2), isAhead('2-4-0', '2-5-0', 2), isAhead('1-9-0', '1-8-0', 2), isAhead(undefined, '2-1-0', 2)]).not.toContain(true);
+});
+
+test('only the holder changes a record, and only a standby takes it over, with the whole wait and a stated loss', () => {
+  const set = { id: '1', epoch: 1, holder: 'a', standbys: ['b'], waitMs: 0, isPaused: false, volumes: { data: 'replicated' }, loss: null };
+  const takenBy = (node) => ({ ...takenOver(set, node, '1-1-0'), loss: { node: 'a', since: 0, maxMs: 1 } });
+  const empty = { ...set, holder: 'c', volumes: {} };
+  expect([changeBy('a', set, handedOver(set, 'b', '1-1-0')), changeBy('b', set, takenBy('b')), changeBy('c', undefined, empty)]).toEqual([
+    'update',
+    'takeover',
+    'creation',
+  ]);
+  for (const [node, after] of [
+    ['c', takenBy('c')],
+    ['c', { ...set, standbys: ['b', 'c'] }],
+    ['c', empty],
+    ['b', { ...takenBy('b'), waitMs: 0 }],
+    ['b', { ...takenBy('b'), loss: null }],
+    ['a', { ...set, volumes: {} }],
+    ['a', handedOver(set, 'c', '1-1-0')],
+  ])
+    expect(changeBy(node, set, after), JSON.stringify(after)).toBeUndefined();
 });

@@ -18,7 +18,16 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-VOLUME-003': {
+    title: 'the data of the volume is not available on its holder',
+    why: 'Its disk is missing, full or damaged, or has older data than a standby.',
+    effect: 'The service does not start there. The copies on other nodes are unchanged.',
+    next: 'Repair the disk, or use another copy with `robonet volume move SERVICE --to NODE --accept-loss`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 });
 
+export const unavailable = (text: string, next: string): Fault => new Fault(errors['RN-VOLUME-003'], text, { next });
 export const refused = (text: string, next?: string): Fault => new Fault(errors['RN-VOLUME-002'], text, next === undefined ? {} : { next });
 export const notFound = (text: string, next?: string): Fault => new Fault(errors['RN-VOLUME-001'], text, next === undefined ? {} : { next });

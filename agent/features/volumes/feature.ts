@@ -4,6 +4,7 @@ import { commands } from './commands.ts';
 import { missingSupport, REPLICATION_SKILL } from './support.ts';
 
 const SUPPORT_CHECK_MS = 60_000;
+const SETS = 'trusted/sets/';
 
 export const volumes: Feature = {
   name: 'volumes',
@@ -19,11 +20,11 @@ export const volumes: Feature = {
     const { store, health, state, workloads } = platform;
     const announce = (): void => platform.announce({ skills: missingSupport() === null && workloads.refusal() === null ? [REPLICATION_SKILL] : [] });
     const check = (): void => {
-      if (store.local.list('sets/', { limit: 1 }).entries.length > 0 || state.file({ name: 'location.json', isCache: true }).isInUse) wake();
+      if (store.local.list(SETS, { limit: 1 }).entries.length > 0 || state.file({ name: 'location.json', isCache: true }).isInUse) wake();
     };
     announce();
     health.every('looking for btrfs', SUPPORT_CHECK_MS, announce);
     check();
-    return store.onChange('sets/', check);
+    return store.onChange(SETS, check);
   },
 };

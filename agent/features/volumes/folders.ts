@@ -8,6 +8,7 @@ import { refused } from './errors.ts';
 
 /** Without systemd a volume is in the service's home, where the service could put a link in its place. */
 const IS_FOLDER = 'folder() { [ -d "$1" ] && [ ! -L "$1" ]; }\n';
+const SET_ASIDE = 'if [ -e "$1" ] || [ -L "$1" ]; then mv -T "$1" "$2"; echo moved; fi';
 const TAR = `tar ${TAR_OPTIONS.map((option) => `'${option}'`).join(' ')}`;
 
 /** No volume's name starts with a dot. */
@@ -30,7 +31,7 @@ sync -f "$3"; mv -T "$3" "$1"; sync -f "$1"`;
 
 /** Renames a folder, if it exists, to `aside`. */
 export async function setAside(path: string, aside: string): Promise<boolean> {
-  return (await run('if [ -e "$1" ] || [ -L "$1" ]; then mv -T "$1" "$2"; echo moved; fi', path, aside)) !== '';
+  return (await run(SET_ASIDE, path, aside)) !== '';
 }
 
 export async function deleteFolders(paths: readonly string[]): Promise<void> {
@@ -53,10 +54,14 @@ export async function unpackBeside(path: string, input: AsyncIterable<Uint8Array
   return staging;
 }
 
-export async function moveFolder(from: string, to: string): Promise<void> {
-  await run('mv -T "$1" "$2"; sync -f "$2"', from, to);
+/** Returns whether there was a folder at `path`, which is then at `aside`. */
+export async function replaceFolder(path: string, replacement: string, aside: string): Promise<boolean> {
+  return (await run(`${SET_ASIDE}; mv -T "$3" "$1"; sync -f "$1"`, path, aside, replacement)) !== '';
 }
 
 export function packFolder(path: string): AsyncIterable<Uint8Array> {
-  return streamAsRoot({ script: `${IS_FOLDER}folder "$1" || { echo 'the volume is not there' >&2; exit 1; }; exec ${TAR} -c -f - -C "$1" .`, words: [path] });
+  return streamAsRoot({
+    script: `${IS_FOLDER}folder "$1" || { echo 'the volume is not there' >&2; exit 1; }; exec ${TAR} --sort=name -c -f - -C "$1" .`,
+    words: [path],
+  });
 }

@@ -3,12 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-script.ts';
+import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
-import { asidePathOf, kindFor, openLive, pathOf, prepare } from './contents.ts';
+import { asidePathOf, isLiveLost, kindFor, openLive, pathOf, prepare } from './contents.ts';
 import type { Demand } from './contract.ts';
-import { notFound, refused } from './errors.ts';
-import { deleteFolders, moveFolder, packFolder, setAside, unpackBeside } from './folders.ts';
+import { notFound, refused, unavailable } from './errors.ts';
+import { deleteFolders, missingFolders, packFolder, replaceFolder, unpackBeside } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
@@ -26,12 +27,16 @@ export class Holder {
   /** A move, restore or import in progress. */
   activity: string | null = null;
   /** Why the last round failed. */
-  failure: string | null = null;
+  failure: { readonly text: string; readonly next: string | undefined } | undefined;
   readonly #set: LocalSet;
   #target: string | undefined;
   #isStopped = false;
   #mayHaveFence = true;
   #moveFailedAt = -Infinity;
+  readonly #createdAt = sinceBoot();
+  /** When all standbys last promised, and when that was last overdue. */
+  #promisedAt = sinceBoot();
+  #overdueAt = -Infinity;
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -44,30 +49,39 @@ export class Holder {
     const { entry, lease, parts } = this.#set;
     const askedAt = sinceBoot();
     const ask = async (node: string): Promise<boolean> => isOnline(parts, node) && this.replicator.renew(node, entry.revision).catch(() => false);
-    if ((await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) lease.onPromised(entry, askedAt);
+    if ((await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) {
+      lease.onPromised(entry, askedAt);
+      this.#promisedAt = askedAt;
+    }
     this.#set.applyLease();
   }
 
-  /** Renews the lease through the quorum, and keeps the record up to date. */
+  /** Keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
   async askQuorum(): Promise<void> {
     const { entry, lease } = this.#set;
     if (!lease.hasWaited(entry.value, sinceBoot())) return;
     if (!lease.hasWritten(entry.revision) || !isDeepStrictEqual(this.#wanted(entry.value), entry.value))
       await this.#set.write((record) => this.#wanted(record));
-    else if (!lease.isPinned) await this.#set.read();
+    else if (entry.value.isDegraded && !lease.isPinned) await this.#set.read();
   }
 
   async replicate(): Promise<void> {
     const { record, disk } = this.#set;
     if (!isReplicated(record) || record.waitMs > 0) return;
     try {
-      await disk.run(async () => this.#set.record.epoch === this.epoch && this.#snapshot());
-      this.failure = null;
+      await disk.run(async () => {
+        if (this.#set.record.epoch !== this.epoch) return;
+        await openLive(this.#set);
+        await this.replicator.refresh();
+        this.replicator.sendAll();
+        this.#requireNewest();
+      });
+      this.failure = this.replicator.brokenSince = undefined;
     } catch (error) {
-      this.failure = messageOf(error);
+      this.failure = { text: messageOf(error), next: isFault(error) ? error.next : undefined };
+      if (isFault(error, 'RN-VOLUME-003')) this.replicator.brokenSince ??= sinceBoot();
       throw error;
     }
-    if (this.#set.record.epoch === this.epoch) this.replicator.sendAll();
   }
 
   /** Leaves a node that drains, shuts down or may no longer run the service. */
@@ -87,7 +101,9 @@ export class Holder {
       this.#moveFailedAt = sinceBoot();
       throw error;
     } finally {
-      const isIdle = demand?.isRunning !== true && this.#mayHaveFence && isReplicated(record) && (this.#mayHaveFence = await fence.isActive());
+      // A failed file system can be mounted again only when no service uses it.
+      const isIdle =
+        (demand?.isRunning !== true || parts.pool.hasFailed) && this.#mayHaveFence && isReplicated(record) && (this.#mayHaveFence = await fence.isActive());
       if (fence.isStopping || isIdle) await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
     }
   }
@@ -100,6 +116,9 @@ export class Holder {
         const paths = this.#obstacle() ?? (await prepare(this.#set, volumes));
         if (typeof paths === 'string') return paths;
         if (!isReplicated(this.#set.record)) return { paths };
+        this.#requireNewest();
+        const isResumed = this.replicator.isResumed && !this.#set.lease.isPinned;
+        if (isResumed && !this.replicator.hasCompared && sinceBoot() - this.#createdAt < LIMITS.compareMs) return 'comparing its volumes with their copies';
         this.#set.applyLease();
         this.#mayHaveFence = true;
         await this.#set.fence.start(POOL);
@@ -127,8 +146,8 @@ export class Holder {
     }).finally(() => (this.#target = undefined));
   }
 
-  /** Returns the snapshot that undoes it. */
-  restore(snapshot: string): Promise<string> {
+  /** Returns the snapshot that undoes it, unless the present contents were lost. */
+  restore(snapshot: string): Promise<string | null> {
     const { copy, service, self } = this.#set;
     return this.#exclusive('restoring a snapshot', async () => {
       await this.#set.disk.run(() => copy.load());
@@ -136,29 +155,37 @@ export class Holder {
       const present = await copy.volumesIn(snapshot);
       const absent = volumesOfKind(this.#set.record, 'replicated').filter((name) => !present.includes(name));
       if (absent.length > 0) throw refused(`that snapshot is older than the volume ${absent.join(', ')}`, 'Export from it, and import the archive.');
-      return this.#reading(snapshot, () =>
-        this.#whileStopped(async () => {
-          const undo = await this.#snapshot('undo');
-          await this.#set.write((record) => handedOver(record, self, snapshot));
-          await this.#set.retireLives([undo]);
-          return undo;
-        }),
-      );
+      return this.#whileStopped(async () => {
+        const undo = isLiveLost(this.#set) ? null : await this.#snapshot('undo');
+        await this.#set.write((record) => handedOver(record, self, snapshot));
+        await this.#set.retireLives(undo === null ? [] : [undo]);
+        return undo;
+      });
+    }).finally(this.#hold(snapshot));
+  }
+
+  /** An import that replaces lost data begins an epoch, so that its snapshots follow those on the standbys. */
+  async abandonLost(): Promise<void> {
+    const set = this.#set;
+    if (!isReplicated(set.record)) return;
+    await set.disk.run(async () => {
+      await set.copy.load();
+      if (set.record.epoch === this.epoch && isLiveLost(set)) await set.write((record) => handedOver(record, set.self, null));
     });
   }
 
   /** Returns the snapshot or the folder with the earlier contents. */
-  unpack(name: string, archive: AsyncIterable<Uint8Array>): Promise<string | null> {
+  unpack(name: string, isLocal: boolean, archive: AsyncIterable<Uint8Array>): Promise<string | null> {
     const set = this.#set;
     const replace = async (): Promise<string | null> => {
       const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
-      const kind = before ?? (await kindFor(set, name, set.parts.demandOf?.(set.service)?.volumes[name]?.copies));
+      const { copies } = set.parts.demandOf?.(set.service)?.volumes[name] ?? { copies: isLocal ? 1 : undefined };
+      const kind = before ?? (await kindFor(set, name, copies));
       if (kind === 'replicated') await openLive(set, true);
-      const snapshot = before === 'replicated' ? await this.#snapshot('undo') : null;
       const path = pathOf(set, name, kind);
-      const [unpacked, aside] = [await unpackBeside(path, archive), asidePathOf(set, path)];
-      const hadFolder = await setAside(path, aside);
-      await moveFolder(unpacked, path);
+      const snapshot = before === 'replicated' && (await missingFolders([path])).length === 0 ? await this.#snapshot('undo') : null;
+      const aside = asidePathOf(set, path);
+      const hadFolder = await replaceFolder(path, await unpackBeside(path, archive), aside);
       if (snapshot !== null) await deleteFolders([aside]);
       await set.write((record) => this.#wanted({ ...record, volumes: { ...record.volumes, [name]: kind } }));
       return snapshot ?? (hadFolder ? aside : null);
@@ -169,16 +196,24 @@ export class Holder {
   /** A replicated volume is read from a new snapshot. */
   async *pack(name: string): AsyncGenerator<Uint8Array> {
     if (this.#set.record.volumes[name] === 'local') yield* packFolder(pathOf(this.#set, name, 'local'));
-    else yield* this.packSnapshot(name, await this.#set.disk.run(() => this.#snapshot()));
+    else yield* this.packSnapshot(name, await this.checkpoint());
+  }
+
+  /** A snapshot of the present contents, which is not thinned for a while. */
+  checkpoint(): Promise<string> {
+    return this.#set.disk.run(async () => {
+      const snapshot = await this.#snapshot();
+      this.#hold(snapshot)();
+      return snapshot;
+    });
   }
 
   async *packSnapshot(name: string, snapshot: string): AsyncGenerator<Uint8Array> {
-    const { reading } = this.replicator;
-    reading.push(snapshot);
+    const release = this.#hold(snapshot);
     try {
       yield* packFolder(`${this.#set.copy.snapshotPath(snapshot)}/${name}`);
     } finally {
-      reading.splice(reading.indexOf(snapshot), 1);
+      release();
     }
   }
 
@@ -209,7 +244,22 @@ export class Holder {
       candidates: demand?.candidates.filter((node) => node !== self && canReplicate(parts, node) && memberOf(parts, node)?.capabilities?.sleeps !== true) ?? [],
       target: this.#target,
     });
-    return { ...record, standbys, waitMs: 0, isPinned: standbys.length === 0 || !canMove(record), isPaused: parts.platform.signal.aborted };
+    const isPinned = standbys.length === 0 || !canMove(record);
+    const now = sinceBoot();
+    if (now - this.#promisedAt > LIMITS.promiseMsMax || standbys.some((node) => !isOnline(parts, node))) this.#overdueAt = now;
+    const isDegraded = !isPinned && (this.#overdueAt === now || (record.isDegraded && now - this.#overdueAt < LIMITS.steadyMs));
+    return { ...record, standbys, waitMs: 0, isPinned, isDegraded, isPaused: parts.platform.signal.aborted };
+  }
+
+  #requireNewest(): void {
+    const { parts, service } = this.#set;
+    const node = this.replicator.standbyAhead();
+    if (node === undefined) return;
+    const name = nameOf(parts, node);
+    throw unavailable(
+      `the holder of ${service} has lost changes that the copy on ${name} has`,
+      `Use that copy with \`robonet volume move ${service} --to ${name} --accept-loss\`, or the holder's with \`robonet volume restore ${service} --at 0s\`.`,
+    );
   }
 
   async #snapshot(label?: 'undo'): Promise<string> {
@@ -235,10 +285,11 @@ export class Holder {
     return work().finally(() => (this.activity = null));
   }
 
-  async #reading<Result>(snapshot: string, work: () => Promise<Result>): Promise<Result> {
+  /** Keeps the snapshot until a while after the returned function is called. */
+  #hold(snapshot: string): () => void {
     const { reading } = this.replicator;
     reading.push(snapshot);
-    return work().finally(() => reading.splice(reading.indexOf(snapshot), 1));
+    return () => void setTimeout(() => reading.splice(reading.indexOf(snapshot), 1), LIMITS.holdMs).unref();
   }
 
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */

@@ -9,14 +9,17 @@ export interface Versioned {
 
 const leaseOf = ({ isPaused }: VolumeSet): number => (isPaused ? LIMITS.pausedLeaseMs : LIMITS.leaseMs);
 
+/** Otherwise a standby knows of every renewal: it is a promise of its own, or a write of the record. */
+const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
+
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
-export function handedOver(set: VolumeSet, to: string, base: string): VolumeSet {
+export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
   const standbys = to === set.holder ? set.standbys : [set.holder, ...set.standbys.filter((node) => node !== to)];
-  return { ...set, epoch: set.epoch + 1, holder: to, base, standbys, waitMs: 0, isPinned: false, isPaused: false };
+  return { ...set, epoch: set.epoch + 1, holder: to, base, standbys, waitMs: 0, isPinned: false, isPaused: false, isDegraded: false };
 }
 
 /** The record after a standby has taken over without the holder's help. */
-export function takenOver(set: VolumeSet, to: string, base: string): VolumeSet {
+export function takenOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
   return { ...handedOver(set, to, base), waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
 }
 
@@ -30,7 +33,12 @@ export class Lease {
   #isCurrent = false;
   /** The last write that this agent saw succeed. No write that was sent before it can take effect any more. */
   #written: { readonly epoch: number; readonly revision: number | undefined } | undefined;
+  /** Every earlier holder's lease was last renewed before `at`. */
   #seen: { readonly epoch: number; readonly at: number } | undefined;
+  /** As a standby: when it last promised, or first saw this revision. */
+  #contact: { readonly revision: number; readonly at: number } | undefined;
+  /** The epoch that this node's takeover would begin, if its wait may count from `#contact`. */
+  #takenEpoch: number | undefined;
 
   constructor(self: string, isPinned: boolean) {
     this.#self = self;
@@ -51,9 +59,17 @@ export class Lease {
   }
 
   /** Call with each record that this node sees, before acting on it. */
-  observe(set: VolumeSet, now: number): void {
-    if (set.holder !== this.#self) this.#release();
-    else if (this.#seen?.epoch !== set.epoch) this.#seen = { epoch: set.epoch, at: now };
+  observe({ value: set, revision }: Versioned, now: number): void {
+    if (set.holder !== this.#self) {
+      this.#release();
+      if (this.#contact?.revision !== revision) this.#contact = { revision, at: now };
+    } else if (this.#seen?.epoch !== set.epoch) this.#seen = { epoch: set.epoch, at: this.#takenEpoch === set.epoch ? (this.#contact?.at ?? now) : now };
+  }
+
+  /** Call with the record that a takeover replaces, before sending it. Returns how much of the wait has already passed. */
+  beforeTakeover(set: VolumeSet, now: number): number {
+    this.#takenEpoch = isRenewedByReads(set) || set.waitMs > 0 ? undefined : set.epoch + 1;
+    return this.#takenEpoch === undefined ? 0 : now - (this.#contact?.at ?? now);
   }
 
   /** Whether every earlier holder has been fenced. Until then the holder must not write the record. */
@@ -74,12 +90,14 @@ export class Lease {
   /** A read with a quorum, which began at `askedAt`, has returned this record. */
   onRead(set: VolumeSet, askedAt: number): void {
     this.#isCurrent = true;
-    if (set.holder === this.#self && set.waitMs === 0) this.#extend(askedAt + LIMITS.leaseMs);
+    if (set.holder === this.#self && set.waitMs === 0 && isRenewedByReads(set)) this.#extend(askedAt + LIMITS.leaseMs);
   }
 
   /** A standby's answer to the holder, which is also its promise to wait for a whole lease before it writes. */
-  mayPromise(own: Versioned, from: string, revision: number): boolean {
-    return this.#isCurrent && own.value.holder === from && own.revision === revision;
+  promise(own: Versioned, from: string, revision: number, now: number): boolean {
+    const isPromised = this.#isCurrent && own.value.holder === from && own.revision === revision;
+    if (isPromised) this.#contact = { revision, at: now };
+    return isPromised;
   }
 
   /** Every standby of the record has promised, after `askedAt`. */
@@ -90,8 +108,8 @@ export class Lease {
   /** Call before the holder sends a write, which may take effect even if it seems to fail. Then apply `deadline` and save `isPinned`. */
   beforeWrite(set: VolumeSet, next: VolumeSet, now: number): void {
     if (next.epoch !== set.epoch) return this.#release();
+    if (!next.isPaused && this.deadline !== undefined) this.#until = Math.min(this.#until ?? 0, now + LIMITS.leaseMs);
     if (!next.isPinned) this.#isPinned = false;
-    if (!next.isPaused) this.#until = Math.min(this.#until ?? 0, now + LIMITS.leaseMs);
     if (this.#written !== undefined && next.standbys.some((node) => !set.standbys.includes(node))) this.#written = { ...this.#written, revision: undefined };
   }
 

@@ -8,10 +8,21 @@ export const VOLUME_LIMITS = {
   copies: 3,
   /** Time between snapshots of a volume that changes, and between renewals of the lease. */
   roundMs: 2 * SECOND,
+  /** Time between snapshots of a volume that has no standby, and between full checks of an idle one. */
+  quietCheckMs: MINUTE,
   /** A service is killed this long after its node last confirmed that it holds the volumes. */
   leaseMs: 10 * SECOND,
   /** The same after the agent has stopped in order, as for an upgrade. */
   pausedLeaseMs: MINUTE,
+  /** The holder renews its lease through the quorum if a standby has not promised for the first time, until all have for the second. */
+  promiseMsMax: 3 * SECOND,
+  steadyMs: 10 * SECOND,
+  /** A standby takes over from a holder whose disk has been unavailable for this time. */
+  diskFailureMs: 10 * SECOND,
+  /** After a restart, the holder waits this long for its standbys, in case they have newer data. */
+  compareMs: 10 * SECOND,
+  /** A snapshot that a backup or an export has read is kept this much longer. */
+  holdMs: MINUTE,
   /** A new holder waits this much longer than the lease, for the kill and for clocks that differ in rate. */
   fenceMarginMs: 2 * SECOND,
   /** A standby takes over by itself only if its copy is at most this old. */
@@ -29,9 +40,11 @@ export const VOLUME_LIMITS = {
   waitingGraceMs: 45 * SECOND,
   /** Delay before a failed move or transfer is tried again. */
   retryMs: 10 * SECOND,
+  /** The same for a long transfer that has failed many times. */
+  retryMsMax: 60 * MINUTE,
   /** Time between checks of the free space. */
   spaceCheckMs: 30 * SECOND,
-  /** Space that the image leaves free on its disk. A standby accepts no snapshot with less than this. */
+  /** Space that the image leaves free on its disk, at most a tenth of it. A standby accepts no snapshot with less than this. */
   reserveBytes: 256 * MIB,
   /** Free space below a tenth of the disk is reported, unless it is more than this. */
   ampleBytes: 5_120 * MIB,

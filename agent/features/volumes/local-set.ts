@@ -10,6 +10,7 @@ import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Parts } from './parts.ts';
 import { Queue } from './queue.ts';
+import { swapRecord } from './record-writes.ts';
 import type { VolumeSet } from './records.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
@@ -32,6 +33,7 @@ export class LocalSet {
   /** While it is set, the fence has no lease. */
   isClosed = false;
   #isRetiring = false;
+  #roomMadeAt = -Infinity;
   readonly #writes = new Queue();
   readonly #pin: StateFile;
   #isPinSaved: boolean;
@@ -53,7 +55,7 @@ export class LocalSet {
   get entry(): Versioned {
     const entry = this.parts.sets.local.get(this.service);
     if (entry?.value.id !== this.id) throw refused(`the volumes of ${this.service} were removed`);
-    this.lease.observe(entry.value, sinceBoot());
+    this.lease.observe(entry, sinceBoot());
     return entry;
   }
 
@@ -61,7 +63,7 @@ export class LocalSet {
     return this.entry.value;
   }
 
-  /** With a quorum. It renews the holder's lease. */
+  /** With a quorum. */
   async read(): Promise<Versioned> {
     const askedAt = sinceBoot();
     await this.parts.sets.get(this.service);
@@ -87,10 +89,9 @@ export class LocalSet {
 
   /** Returns the new revision. */
   async swap(revision: number, value: VolumeSet): Promise<number> {
-    const key = this.service;
-    const result = await this.parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes: [{ kind: 'put', key, value }] });
-    if (!result.succeeded) throw refused(`the volumes of ${key} were changed by another node`, 'Try again.');
-    return result.revision;
+    const next = await swapRecord(this.parts, this.service, { revision, value });
+    if (next === null) throw refused(`the volumes of ${this.service} were changed by another node`, 'Try again.');
+    return next;
   }
 
   applyLease(): void {
@@ -116,6 +117,17 @@ export class LocalSet {
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
       if (kept !== undefined) platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });
     }
+  }
+
+  /** Snapshots keep deleted files, so a full pool would stay full for weeks. Call on `disk`. */
+  async makeRoom(needed: readonly (string | undefined)[]): Promise<void> {
+    const { pool, platform } = this.parts;
+    if (pool.space?.isCrowded !== true || sinceBoot() - this.#roomMadeAt < 2 * LIMITS.spaceCheckMs) return;
+    this.#roomMadeAt = sinceBoot();
+    const { holder, epoch, base } = this.record;
+    const count = await this.copy.dropOlderHalf(holder === this.self && !this.copy.lives.includes(epoch) ? [...needed, base] : needed);
+    const text = `the oldest snapshots of ${this.service} (${String(count)}) were deleted on ${platform.members.self().name}, because volumes have filled its disk`;
+    if (count > 0) platform.node.record({ code: 'VOLUME_DISK_LOW', severity: 'warning', text });
   }
 
   /** The record is gone. */

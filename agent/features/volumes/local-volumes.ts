@@ -13,6 +13,7 @@ import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { POOL } from './pool.ts';
+import { swapRecord } from './record-writes.ts';
 import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
 
@@ -89,7 +90,7 @@ export class LocalVolumes {
       snapshots: set.copy.snapshots,
       ageMs: standby.ageMs,
       activity: holder?.activity ?? null,
-      failure: holder?.failure ?? null,
+      failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),
     };
   }
@@ -118,10 +119,11 @@ export class LocalVolumes {
       waitMs: 0,
       isPinned: true,
       isPaused: false,
+      isDegraded: false,
       volumes: {},
       loss: null,
     };
-    await sets.transact({ checks: [{ kind: 'revision', key: service, equals: stored?.revision ?? 0 }], writes: [{ kind: 'put', key: service, value }] });
+    await swapRecord(this.#parts, service, { revision: stored?.revision ?? 0, value });
     await sets.get(service);
   }
 

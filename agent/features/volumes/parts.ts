@@ -1,8 +1,11 @@
 /** What the components of the running feature share. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Demand } from './contract.ts';
+import type { ChangeWatch } from './change-watch.ts';
+import type { Demand, Report } from './contract.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Pool } from './pool.ts';
 import type { VolumeSet } from './records.ts';
 import { REPLICATION_SKILL } from './support.ts';
@@ -11,6 +14,7 @@ export interface Parts {
   readonly platform: Platform;
   readonly sets: FeatureStore<VolumeSet>;
   readonly pool: Pool;
+  readonly changes: ChangeWatch;
   /** Undefined until the services feature has connected. */
   demandOf?: (service: string) => Demand | undefined;
 }
@@ -19,8 +23,18 @@ export function memberOf({ platform }: Parts, node: string): NodeView | undefine
   return platform.members.list().find(({ aid, liveness }) => aid === node && liveness !== 'left');
 }
 
-export const nameOf = (parts: Parts, node: string): string => memberOf(parts, node)?.name ?? node.slice(0, 15);
+export const nameOf = (parts: Parts, node: string): string =>
+  (memberOf(parts, node) ?? parts.platform.node.credentials.findRemoved(node))?.name ?? node.slice(0, 15);
 
 export const isOnline = ({ platform }: Parts, node: string): boolean => platform.members.online().some(({ aid }) => aid === node);
 
 export const canReplicate = (parts: Parts, node: string): boolean => memberOf(parts, node)?.capabilities?.skills.includes(REPLICATION_SKILL) === true;
+
+/** Undefined if the node does not respond. */
+export async function reportOf(parts: Parts, node: string, service: string): Promise<Report | undefined> {
+  if (!isOnline(parts, node)) return undefined;
+  return parts.platform.rpc.call(node, 'volumes.report', { service }, { timeoutMs: LIMITS.responseMsMax }).catch((error: unknown) => {
+    if (isFault(error)) return undefined;
+    throw error;
+  });
+}

@@ -1,13 +1,14 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
 import type { Problem } from '#agent/platform/health.ts';
 import type { Holding } from '#agent/platform/workloads.ts';
+import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { describeLoss } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import { isOnline, nameOf, type Parts } from './parts.ts';
+import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
 import { isEmpty, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 
@@ -31,7 +32,7 @@ export class Problems {
         scope: 'mesh',
       })),
     );
-    return [...ofMesh, ...this.#lagging(), ...this.#space()];
+    return [...ofMesh, ...this.#unavailable(), ...this.#lagging(), ...this.#space()];
   }
 
   #lost(service: string, { loss, holder, epoch }: VolumeSet): readonly Problem[] {
@@ -51,6 +52,7 @@ export class Problems {
     this.#offlineSince.set(service, since);
     if (now - since < LIMITS.waitingGraceMs) return [];
     const holder = nameOf(parts, record.holder);
+    if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
     const standby = record.isPinned ? undefined : record.standbys.find((node) => isOnline(parts, node));
     const why =
       whyPinned(parts, service, record) ?? (record.isPaused ? 'its agent stopped without handing them over' : 'no reachable copy is known to be recent enough');
@@ -59,16 +61,38 @@ export class Problems {
     return [{ code: 'VOLUME_WAITING', severity: 'critical', text, next: `Bring ${holder} back${standby === undefined ? '' : choice}.` }];
   }
 
+  #orphaned(service: string, { holder, standbys }: VolumeSet): Problem {
+    const standby = standbys.find((node) => memberOf(this.#parts, node) !== undefined);
+    const text = `service ${service} does not run: its volumes are on ${nameOf(this.#parts, holder)}, which is no longer a member`;
+    const next =
+      standby === undefined
+        ? `No member has a copy. Run \`robonet service stop ${service}\` and \`robonet volume remove ${service}\`, then restore a backup or import the data.`
+        : `Use a copy with \`robonet volume move ${service} --to ${nameOf(this.#parts, standby)} --accept-loss\`.`;
+    return { code: 'VOLUME_WAITING', severity: 'critical', text, next };
+  }
+
   #unprotected(service: string, record: VolumeSet): readonly Problem[] {
     const wanted = Object.entries(this.#parts.demandOf?.(service)?.volumes ?? {});
     const single = wanted.filter(
       ([name, { copies }]) => copies !== 1 && (record.volumes[name] === 'local' || (name in record.volumes && record.standbys.length === 0)),
     );
-    if (single.length === 0) return [];
+    if (single.length === 0 || memberOf(this.#parts, record.holder) === undefined) return [];
     const names = single.map(([name]) => `${service}/${name}`).join(', ');
     const text = `${nameOf(this.#parts, record.holder)} has the only copy of ${names}: ${whyPinned(this.#parts, service, record) ?? ''}`;
-    const next = `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`;
+    const allowed = this.#parts.platform.members.list().filter(({ aid }) => this.#parts.demandOf?.(service)?.allows(aid) === true);
+    const next =
+      allowed.length > 1
+        ? `Install btrfs-progs on at least two nodes that may run it, and run \`robonet service update ${service} --restart\`.`
+        : 'Let a second node run the service, or schedule a backup with `robonet store backup`.';
     return [{ code: 'VOLUME_UNPROTECTED', severity: 'notice', text, next }];
+  }
+
+  #unavailable(): readonly Problem[] {
+    return this.#local.all().flatMap(({ set: { service }, holder }): Problem[] => {
+      if (holder?.failure === undefined || sinceBoot() - (holder.replicator.brokenSince ?? Infinity) < LIMITS.waitingGraceMs) return [];
+      const { text, next = `robonet volume show ${service}` } = holder.failure;
+      return [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', subject: service, text: `the volumes of ${service} are unavailable: ${text}`, next }];
+    });
   }
 
   #lagging(): readonly Problem[] {
@@ -77,7 +101,7 @@ export class Problems {
         const { lagMs = 0, ageMs = null, failure } = holder?.replicator.statusOf(node) ?? {};
         if (lagMs < LIMITS.lagWarningMs) return [];
         const name = nameOf(this.#parts, node);
-        const cause = isOnline(this.#parts, node) ? (holder?.failure ?? failure ?? 'a transfer is under way') : `${name} is offline`;
+        const cause = isOnline(this.#parts, node) ? (holder?.failure?.text ?? failure ?? 'a transfer is under way') : `${name} is offline`;
         const text = `the copy of ${service}'s volumes on ${name} is ${ageMs === null ? 'not up to date after ' : 'behind by '}${formatDuration(lagMs)}: ${cause}`;
         const severity = lagMs < LIMITS.lagAlertMs ? 'warning' : 'critical';
         return [{ code: 'VOLUME_LAGGING', severity, subject: `${service} on ${name}`, text, next: `robonet volume show ${service}` }];
@@ -88,11 +112,11 @@ export class Problems {
   #space(): readonly Problem[] {
     const { space } = this.#parts.pool;
     if (space === undefined || this.#parts.sets.local.list('', { limit: 1 }).entries.length === 0) return [];
-    const lowBytes = Math.max(2 * LIMITS.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
+    const lowBytes = Math.max(2 * space.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
     if (space.freeBytes >= lowBytes) return [];
     const text = `the disk that holds volumes has only ${formatBytes(space.freeBytes)} free`;
     const next = 'Free space on it, or move a service with `robonet volume move`.';
-    return [{ code: 'VOLUME_DISK_LOW', severity: space.freeBytes < Math.max(2 * LIMITS.reserveBytes, lowBytes / 2) ? 'critical' : 'warning', text, next }];
+    return [{ code: 'VOLUME_DISK_LOW', severity: space.freeBytes < Math.max(2 * space.reserveBytes, lowBytes / 2) ? 'critical' : 'warning', text, next }];
   }
 }
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { SNAPSHOT_ID } from './snapshots.ts';
 
 /** Followed by the service's name, and by the `id` of removed volumes. Only the second lets a node delete its copy. */
-export const KEYS = { sets: 'sets/', removed: 'approved/removed/' } as const;
+export const KEYS = { sets: 'trusted/sets/', removed: 'approved/removed/' } as const;
 
 /** These three become parts of paths. */
 export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected the name of a service' });
@@ -28,6 +28,8 @@ export const volumeSet = z.object({
   isPinned: z.boolean(),
   /** The holder's agent has stopped in order, and has the longer lease. */
   isPaused: z.boolean(),
+  /** A standby does not respond, so reads with a quorum renew the lease in place of promises. */
+  isDegraded: z.boolean(),
   /** The volumes that exist. One that is listed here is never created again. */
   volumes: z.record(volumeName, volumeKind),
   /** Of the last takeover, until it is dismissed: the changes on `node` after the time `since`. */

@@ -1,10 +1,12 @@
 /** The holder's snapshots and their transfer. Each standby has its own transfer, so a slow one delays no other. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { missing } from './contents.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { isOnline } from './parts.ts';
-import { historyOf, type Label, newestOf } from './snapshots.ts';
+import { volumesOfKind } from './records.ts';
+import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
 
 /** A snapshot, and the last time at which the volumes had its contents. */
 interface Mark {
@@ -18,18 +20,29 @@ interface Peer {
   snapshots: readonly string[] | null;
   matchedAt?: number;
   transfer?: { readonly done: Promise<void>; readonly needs: readonly (string | undefined)[] } | undefined;
-  failure?: { readonly text: string; readonly at: number; readonly count: number } | undefined;
+  failure?: { readonly text: string; readonly retryAt: number; readonly count: number } | undefined;
+  /** Why it cannot use its copy. */
+  diskFailure?: string | null;
 }
 
 /** After this many failures in a row, the standby's parent snapshot may be the cause. */
 const INCREMENTAL_FAILURES_MAX = 3;
 
+/** A long transfer that keeps failing, as to a disk that is too small, would wear out the standby's card. */
+function retryDelayMs(earlierFailures: number, tookMs: number): number {
+  return Math.max(Math.min((earlierFailures + 1) * LIMITS.roundMs, LIMITS.retryMs), Math.min(earlierFailures * tookMs, LIMITS.retryMsMax));
+}
+
 export class Replicator {
   /** Snapshots that an export reads. */
   readonly reading: string[] = [];
+  /** Since when this node's disk has been unavailable. */
+  brokenSince: number | undefined;
   readonly #set: LocalSet;
   readonly #epoch: number;
   readonly #peers = new Map<string, Peer>();
+  /** The newest snapshot that each node had before this agent took or sent one. */
+  readonly #found = new Map<string, string | undefined>();
   #newest: Mark | undefined;
 
   constructor(set: LocalSet, epoch: number) {
@@ -39,28 +52,63 @@ export class Replicator {
 
   /** `lagMs` stands in for an age that is unknown. */
   statusOf(node: string): { readonly ageMs: number | null; readonly lagMs: number; readonly failure: string | undefined } {
-    const { matchedAt, knownSince, failure } = this.#peer(node);
+    const { matchedAt, knownSince, failure, diskFailure } = this.#peer(node);
     const lagMs = Math.max(0, sinceBoot() - (matchedAt ?? knownSince));
-    return { ageMs: matchedAt === undefined ? null : lagMs, lagMs, failure: failure?.text };
+    return { ageMs: matchedAt === undefined ? null : lagMs, lagMs, failure: diskFailure ?? failure?.text };
   }
 
   /** Call on the disk queue. */
   async snapshot(label?: Label): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
-    const parents = record.standbys.map((node) => this.#peer(node)).flatMap((peer) => [this.#parentFor(peer), ...(peer.transfer?.needs ?? [])]);
-    const id = await copy.snapshot(this.#epoch, parts.platform.clock.now().wall, [record.base, ...parents, ...this.reading], label);
+    this.#note(this.#set.self, copy.snapshots);
+    const [volumes, needed] = [volumesOfKind(record, 'replicated'), [record.base, ...this.#needed()]];
+    const id = await copy.snapshot({ epoch: this.#epoch, wall: parts.platform.clock.now().wall, volumes, needed, label });
+    if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
     this.#newest = { id, at };
     return id;
+  }
+
+  /** As `snapshot`, but cheap for volumes that were unchanged at the last look, or that have no standby. */
+  async refresh(): Promise<void> {
+    const { copy, parts, record } = this.#set;
+    const newest = this.#newest;
+    await this.#set.makeRoom(this.#needed());
+    if (newest !== undefined && record.standbys.length === 0 && sinceBoot() - newest.at < LIMITS.quietCheckMs) return;
+    if (newest !== undefined && copy.quietGeneration !== undefined) {
+      const { at, generations } = await parts.changes.read();
+      if (generations.get(copy.livePath(this.#epoch)) === copy.quietGeneration) return void (this.#newest = { id: newest.id, at: Math.max(at, newest.at) });
+    }
+    await this.snapshot();
+  }
+
+  /** Call once the copy is loaded. A standby whose copy is newer than this node's shows that this node's disk has lost data. */
+  standbyAhead(): string | undefined {
+    this.#note(this.#set.self, this.#set.copy.snapshots);
+    return this.#set.record.standbys.find((node) => this.#isAhead(node));
+  }
+
+  /** Whether an earlier agent has taken snapshots in this epoch. */
+  get isResumed(): boolean {
+    return Number.parseInt(this.#found.get(this.#set.self) ?? '', 10) === this.#epoch;
+  }
+
+  /** Whether every standby has told its snapshots. */
+  get hasCompared(): boolean {
+    return this.#set.record.standbys.every((node) => this.#found.has(node));
   }
 
   /** Returns whether the standby has promised. Throws if it does not respond. */
   async renew(node: string, revision: number): Promise<boolean> {
     const { parts, service } = this.#set;
     const [newest, peer] = [this.#newest, this.#peer(node)];
-    const request = { service, revision, epoch: this.#epoch, newest: newest?.id ?? null, ageMs: newest === undefined ? null : sinceBoot() - newest.at };
+    const isBroken = sinceBoot() - (this.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
+    const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
+    const request = { service, revision, epoch: this.#epoch, newest: newest?.id ?? null, ageMs, isBroken };
     const before = peer.snapshots;
-    const { isPromised, snapshots } = await parts.platform.rpc.call(node, 'volumes.renew', request, { timeoutMs: LIMITS.responseMsMax });
+    const { isPromised, snapshots, failure } = await parts.platform.rpc.call(node, 'volumes.renew', request, { timeoutMs: LIMITS.responseMsMax });
+    peer.diskFailure = failure;
+    if (snapshots !== null) this.#note(node, snapshots);
     // A transfer that has ended meanwhile knows better.
     if (snapshots !== null && peer.snapshots === before) peer.snapshots = snapshots;
     if (newest !== undefined && snapshots?.includes(newest.id) === true) peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
@@ -70,9 +118,11 @@ export class Replicator {
   /** Starts the transfers that are due. Their failures show in `statusOf`. */
   sendAll(): void {
     const demand = this.#set.parts.demandOf?.(this.#set.service);
-    for (const node of this.#set.record.standbys.filter((each) => demand?.allows(each) !== false)) {
-      const { transfer, failure, snapshots } = this.#peer(node);
-      const isDue = failure === undefined || sinceBoot() - failure.at >= Math.min(failure.count * LIMITS.roundMs, LIMITS.retryMs);
+    const { standbys } = this.#set.record;
+    for (const [node, { transfer }] of this.#peers) if (!standbys.includes(node) && transfer === undefined) this.#peers.delete(node);
+    for (const node of standbys.filter((each) => demand?.allows(each) !== false)) {
+      const { transfer, failure, snapshots, diskFailure = null } = this.#peer(node);
+      const isDue = diskFailure === null && sinceBoot() >= (failure?.retryAt ?? 0);
       if (transfer === undefined && snapshots !== null && isDue && isOnline(this.#set.parts, node)) void this.#start(node);
     }
   }
@@ -88,13 +138,15 @@ export class Replicator {
 
   #start(node: string): Promise<void> {
     const [newest, peer] = [this.#newest, this.#peer(node)];
-    if (newest === undefined || peer.snapshots?.includes(newest.id) === true) return Promise.resolve();
-    const failures = peer.failure?.count ?? 0;
+    if (newest === undefined || peer.snapshots?.includes(newest.id) === true || this.#isAhead(node)) return Promise.resolve();
+    this.#note(node, []);
+    const [failures, startedAt] = [peer.failure?.count ?? 0, sinceBoot()];
     const parent = failures % (INCREMENTAL_FAILURES_MAX + 1) === INCREMENTAL_FAILURES_MAX ? undefined : this.#parentFor(peer);
     const done = this.#send(node, newest, parent)
       .then(
         () => void Object.assign(peer, { snapshots: [...(peer.snapshots ?? []), newest.id], matchedAt: newest.at, failure: undefined }),
-        (error: unknown) => void (peer.failure = { text: messageOf(error), at: sinceBoot(), count: failures + 1 }),
+        (error: unknown) =>
+          void (peer.failure = { text: messageOf(error), retryAt: sinceBoot() + retryDelayMs(failures, sinceBoot() - startedAt), count: failures + 1 }),
       )
       .finally(() => (peer.transfer = undefined));
     peer.transfer = { done, needs: [newest.id, parent] };
@@ -114,6 +166,21 @@ export class Replicator {
     const request = { service, epoch: this.#epoch, snapshot: id, ageMs: sinceBoot() - at };
     const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
     await Array.fromAsync(parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal })).finally(() => clearTimeout(timer));
+  }
+
+  #note(node: string, snapshots: readonly string[]): void {
+    if (!this.#found.has(node)) this.#found.set(node, newestOf(snapshots)?.id);
+  }
+
+  #isAhead(node: string): boolean {
+    return isAhead(this.#found.get(node), this.#found.get(this.#set.self), this.#epoch);
+  }
+
+  /** Until a standby has told what it has, the newest snapshot that this agent found is its likeliest parent. */
+  #needed(): readonly (string | undefined)[] {
+    const peers = this.#set.record.standbys.map((node) => this.#peer(node));
+    const parents = peers.map((peer) => (peer.snapshots === null ? this.#found.get(this.#set.self) : this.#parentFor(peer)));
+    return [...parents, ...peers.flatMap(({ transfer }) => transfer?.needs ?? []), ...this.reading];
   }
 
   #parentFor({ snapshots }: Peer): string | undefined {

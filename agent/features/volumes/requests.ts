@@ -5,10 +5,10 @@ import { validate } from '#agent/platform/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { notFound, refused } from './errors.ts';
 import { canMove } from './holder.ts';
-import { canReplicate, isOnline, nameOf, type Parts } from './parts.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
+import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { KEYS, serviceName, volumeName, volumesOfKind } from './records.ts';
-import { historyOf, newestOf, parseSnapshot } from './snapshots.ts';
-import { reportOf } from './standby.ts';
+import { newestOf, parseSnapshot, snapshotAsOf } from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -72,7 +72,7 @@ export class Requests {
       );
     const holder = this.#holderOf(found);
     const own = (await reportOf(this.#parts, holder, service))?.snapshots ?? [];
-    const snapshot = given ?? historyOf(own).findLast((each) => each.at <= (at ?? 0))?.id;
+    const snapshot = given ?? snapshotAsOf(own, at ?? 0)?.id;
     if (snapshot === undefined) throw notFound(`the holder of ${service} has no snapshot that old`, `Run \`robonet volume snapshots ${service}\`.`);
     if (!own.includes(snapshot)) {
       const node = await this.#nodeWith(found, snapshot);
@@ -85,7 +85,7 @@ export class Requests {
     return { ...result, undo };
   }
 
-  async import({ volume, on, dryRun }: Input<'volumes.import'>, upload: AsyncIterable<Uint8Array>): Output<'volumes.import'> {
+  async import({ volume, on, isLocal, dryRun }: Input<'volumes.import'>, upload: AsyncIterable<Uint8Array>): Output<'volumes.import'> {
     const parts = this.#parts;
     await parts.sets.list('', { limit: 1 });
     const [service = '', name = ''] = volume.includes('/') ? volume.split(/\/(.*)/s) : this.#single(find(parts, volume));
@@ -96,9 +96,15 @@ export class Requests {
     const result = { ...input, node: nameOf(parts, holder), undo: null };
     if (chosen !== undefined && chosen !== holder) throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');
     if (dryRun) return result;
-    const [outcome] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.unpack', input, { upload, signal: this.#signal }));
+    const [outcome] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.unpack', { ...input, isLocal }, { upload, signal: this.#signal }));
     this.#record(`the volume ${service}/${name} was imported`);
     return { ...result, undo: outcome?.undo ?? null };
+  }
+
+  async checkpoint({ volume }: Input<'volumes.checkpoint'>): Output<'volumes.checkpoint'> {
+    const found = find(this.#parts, volume);
+    if (volumesOfKind(found.record, 'replicated').length === 0) throw refused(`${volume} is local, and has no snapshots`);
+    return this.#peers.rpc.call(this.#holderOf(found), 'volumes.snapshot', { service: found.service }, { signal: this.#signal, timeoutMs: LIMITS.stallMsMax });
   }
 
   async *export({ volume, snapshot }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {

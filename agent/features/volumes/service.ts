@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { ChangeWatch } from './change-watch.ts';
 import { packFolder } from './folders.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -10,19 +11,21 @@ import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { Pool } from './pool.ts';
 import { holdingsOn, Problems } from './problems.ts';
+import { swapFor } from './record-writes.ts';
 import { isEmpty, KEYS, volumeSet } from './records.ts';
 import { Requests } from './requests.ts';
-import { find, listSnapshots, listVolumes } from './views.ts';
+import { find, inventoryOf, listSnapshots, listVolumes } from './views.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
-  const parts: Parts = { platform, sets: store.at(KEYS.sets, volumeSet), pool: new Pool(platform) };
+  const pool = new Pool(platform);
+  const parts: Parts = { platform, sets: store.at(KEYS.sets, volumeSet), pool, changes: new ChangeWatch(pool) };
   const local = new LocalVolumes(parts);
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
   health.every('starting the work on volumes', LIMITS.roundMs, round);
-  health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => parts.pool.maintain());
+  health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => pool.maintain());
   health.every('deleting removed volumes', LIMITS.roundMs, () => local.deleteRemoved());
   round();
 
@@ -30,6 +33,8 @@ export function start(platform: Platform): Service<'volumes'> {
     api: {
       'volumes.list': ({ volume }) => listVolumes(parts, volume),
       'volumes.snapshots': ({ volume }) => listSnapshots(parts, find(parts, volume)),
+      'volumes.inventory': () => inventoryOf(parts),
+      'volumes.checkpoint': (input, context) => new Requests(parts, context).checkpoint(input),
       'volumes.move': (input, context) => new Requests(parts, context).move(input),
       'volumes.restore': (input, context) => new Requests(parts, context).restore(input),
       'volumes.import': (input, context) => new Requests(parts, context).import(input, context.body),
@@ -40,6 +45,8 @@ export function start(platform: Platform): Service<'volumes'> {
     rpc: {
       'volumes.report': ({ service }) => local.report(service),
       'volumes.renew': (input, { from }) => local.get(input.service).standby.renew(from, input),
+      'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
+      'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
       'volumes.take-over': ({ service, epoch }) => local.get(service).standby.takeOver(epoch),
     },
     streams: {
@@ -52,11 +59,13 @@ export function start(platform: Platform): Service<'volumes'> {
         yield { text: 'moved' };
       },
       async *'volumes.roll-back'({ service, snapshot }) {
-        yield await local.holder(service).restore(snapshot);
+        const undo = await local.holder(service).restore(snapshot);
+        if (undo !== null) yield undo;
       },
-      async *'volumes.unpack'({ service, name }, { upload }) {
+      async *'volumes.unpack'({ service, name, isLocal }, { upload }) {
         await local.create(service);
-        yield { undo: await local.holder(service).unpack(name, upload) };
+        await local.holder(service).abandonLost();
+        yield { undo: await local.holder(service).unpack(name, isLocal, upload) };
       },
       async *'volumes.pack'({ service, name, snapshot }) {
         const { set, holder } = local.get(service);

@@ -33,6 +33,19 @@ export function historyOf(ids: readonly string[]): readonly Snapshot[] {
 
 export const newestOf = (ids: readonly string[]): Snapshot | undefined => historyOf(ids).at(-1);
 
+/** Whether a standby's newest snapshot is from this epoch, and one that the holder no longer knows of. */
+export function isAhead(theirs: string | undefined, own: string | undefined, epoch: number): boolean {
+  if (theirs === undefined || theirs === own || parseSnapshot(theirs).epoch !== epoch) return false;
+  return own === undefined || compareSnapshots(parseSnapshot(theirs), parseSnapshot(own)) >= 0;
+}
+
+/** The one with the latest time that is not after `time`. One that a wrong clock has dated too early does not hide the others. */
+export function snapshotAsOf(ids: readonly string[], time: number): Snapshot | undefined {
+  return historyOf(ids)
+    .toSorted((a, b) => a.at - b.at)
+    .findLast(({ at }) => at <= time);
+}
+
 export function nextSnapshotId(ids: readonly string[], epoch: number, wall: number, label?: Label): string {
   const sequences = ids.map(parseSnapshot).map((each) => (each.epoch === epoch ? each.sequence : 0));
   return [epoch, Math.max(0, ...sequences) + 1, Math.max(0, Math.floor(wall / 1_000)), ...(label === undefined ? [] : [label])].join('-');

@@ -1,28 +1,19 @@
 /** The standby's side: it receives snapshots, makes promises to the holder, and takes over when the holder is lost. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
-import type { Report } from './contract.ts';
 import { refused } from './errors.ts';
 import { takenOver } from './lease.ts';
-import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
-import { canReplicate, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
-import { newestOf } from './snapshots.ts';
+import { canReplicate, memberOf, nameOf, reportOf } from './parts.ts';
+import { newestOf, parseSnapshot } from './snapshots.ts';
+
+const SPACE_CHECK_BYTES = 16 * 1_024 * 1_024;
 
 interface Announced {
   readonly epoch: number;
   readonly ageMs: number | null;
-}
-
-/** Undefined if the node does not respond. */
-export async function reportOf(parts: Parts, node: string, service: string): Promise<Report | undefined> {
-  if (!isOnline(parts, node)) return undefined;
-  return parts.platform.rpc.call(node, 'volumes.report', { service }, { timeoutMs: LIMITS.responseMsMax }).catch((error: unknown) => {
-    if (isFault(error)) return undefined;
-    throw error;
-  });
 }
 
 export class Standby {
@@ -30,23 +21,29 @@ export class Standby {
   /** When the holder of that epoch last had the contents of the newest snapshot. */
   #matched: { readonly epoch: number; readonly at: number } | undefined;
   #receiving: AbortController | undefined;
+  /** Why this node's copy cannot be used. */
+  #failure: string | null = null;
+  /** The epoch whose holder says that its disk has failed. */
+  #brokenEpoch: number | undefined;
 
   constructor(set: LocalSet) {
     this.#set = set;
   }
 
   get ageMs(): number | null {
-    return this.#matched?.epoch === this.#set.record.epoch ? Math.max(0, sinceBoot() - this.#matched.at) : null;
+    return this.#failure === null && this.#matched?.epoch === this.#set.record.epoch ? Math.max(0, sinceBoot() - this.#matched.at) : null;
   }
 
   renew(
     from: string,
-    request: Announced & { readonly revision: number; readonly newest: string | null },
-  ): { isPromised: boolean; snapshots: readonly string[] | null } {
+    request: Announced & { readonly revision: number; readonly newest: string | null; readonly isBroken: boolean },
+  ): { isPromised: boolean; snapshots: readonly string[] | null; failure: string | null } {
     const { entry, lease, copy } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
+    if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
     if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
-    return { isPromised: lease.mayPromise(entry, from, request.revision), snapshots: isFromHolder && copy.isLoaded ? copy.snapshots : null };
+    const snapshots = isFromHolder && copy.isLoaded && this.#failure === null ? copy.snapshots : null;
+    return { isPromised: lease.promise(entry, from, request.revision, sinceBoot()), snapshots, failure: this.#failure };
   }
 
   async receive(from: string, request: Announced & { readonly snapshot: string }, upload: AsyncIterable<Uint8Array>): Promise<void> {
@@ -54,7 +51,8 @@ export class Standby {
     const startedAt = sinceBoot();
     const confirm = (): void => {
       const { holder, epoch, standbys } = this.#set.record;
-      if (holder !== from || epoch !== request.epoch || !standbys.includes(self) || Number.parseInt(request.snapshot, 10) !== epoch)
+      const snapshot = parseSnapshot(request.snapshot);
+      if (holder !== from || epoch !== request.epoch || !standbys.includes(self) || snapshot.epoch !== epoch || snapshot.label === 'unreplicated')
         throw refused(`${nameOf(parts, self)} takes no snapshots of ${service} from ${nameOf(parts, from)}`);
     };
     confirm();
@@ -62,9 +60,9 @@ export class Standby {
     const { signal } = (this.#receiving = new AbortController());
     await disk.run(async () => {
       await copy.load();
-      const free = parts.pool.space?.freeBytes ?? Infinity;
-      if (free < LIMITS.reserveBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(free)} free`);
-      if (!copy.snapshots.includes(request.snapshot)) await copy.receive(request.snapshot, until(signal, upload), confirm, [this.#set.record.base]);
+      await this.#requireSpace();
+      const stream = this.#whileSpaceLasts(until(signal, upload));
+      if (!copy.snapshots.includes(request.snapshot)) await copy.receive(request.snapshot, stream, confirm, [this.#set.record.base]);
       if (newestOf(copy.snapshots)?.id === request.snapshot) this.#match(request, startedAt);
     });
   }
@@ -84,7 +82,12 @@ export class Standby {
     const { standbys, epoch } = this.#set.record;
     if (!standbys.includes(self) && !parts.pool.exists) return;
     await disk.run(async () => {
-      await copy.load();
+      await copy.load().catch((error: unknown) => {
+        this.#failure = messageOf(error);
+        throw error;
+      });
+      this.#failure = null;
+      await this.#set.makeRoom([]);
       await this.#set.retireLives();
     });
     if (!standbys.includes(self)) return;
@@ -110,14 +113,32 @@ export class Standby {
       const ageMs = this.ageMs ?? Math.max(0, wall - newest.at);
       const next = takenOver(value, self, newest.id);
       // The former holder may write until its lease ends.
-      await this.#set.swap(revision, { ...next, loss: { node: value.holder, since: wall - ageMs, maxMs: ageMs + next.waitMs } });
+      const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
+      await this.#set.swap(revision, { ...next, loss: { node: value.holder, since: wall - ageMs, maxMs } });
       parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'warning', text: `${name} takes over the volumes of ${service} from ${holder}` });
       return wall - ageMs;
     });
   }
 
   #isHolderLost(): boolean {
-    return (memberOf(this.#set.parts, this.#set.record.holder)?.liveness ?? 'down') === 'down';
+    const { holder, epoch } = this.#set.record;
+    return this.#brokenEpoch === epoch || (memberOf(this.#set.parts, holder)?.liveness ?? 'down') === 'down';
+  }
+
+  /** A copy must not fill the disk that this node's own services write to. */
+  async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    let bytes = 0;
+    for await (const piece of stream) {
+      if ((bytes += piece.length) >= SPACE_CHECK_BYTES) await this.#requireSpace();
+      bytes %= SPACE_CHECK_BYTES;
+      yield piece;
+    }
+  }
+
+  async #requireSpace(): Promise<void> {
+    const { parts, self } = this.#set;
+    const { freeBytes, reserveBytes } = await parts.pool.measure();
+    if (freeBytes < reserveBytes) throw refused(`${nameOf(parts, self)} has only ${formatBytes(freeBytes)} free`);
   }
 
   async #successor(): Promise<string | undefined> {

@@ -1,11 +1,11 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
-import type { SnapshotView, VolumeView } from './contract.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Inventory, SnapshotView, VolumeView } from './contract.ts';
 import { notFound } from './errors.ts';
 import { canMove } from './holder.ts';
-import { canReplicate, isOnline, nameOf, type Parts } from './parts.ts';
-import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
+import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
+import { isEmpty, KEYS, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, newestOf, parseSnapshot } from './snapshots.ts';
-import { reportOf } from './standby.ts';
 
 export interface Found {
   readonly service: string;
@@ -54,6 +54,18 @@ export function whyPinned(parts: Parts, service: string, record: VolumeSet): str
 export async function listVolumes(parts: Parts, reference: string | undefined): Promise<VolumeView[]> {
   const found = reference === undefined ? allOf(parts) : [find(parts, reference)];
   return (await Promise.all(found.map((each) => viewsOf(parts, each)))).flat();
+}
+
+export async function inventoryOf(parts: Parts): Promise<Inventory> {
+  // A backup must also work without a quorum.
+  await parts.sets.list('', { limit: 1 }).catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+  const { entries } = parts.platform.store.at(KEYS.removed, removal).local.list('');
+  return {
+    volumes: allOf(parts).flatMap(({ service, record }) =>
+      Object.entries(record.volumes).map(([name, kind]) => ({ service, name, kind, isInUse: parts.demandOf?.(service)?.isRunning === true })),
+    ),
+    removed: entries.flatMap(({ value: { service, volumes } }) => volumes.map((name) => ({ service, name }))),
+  };
 }
 
 async function viewsOf(parts: Parts, { service, record, names }: Found): Promise<VolumeView[]> {

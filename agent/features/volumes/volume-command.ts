@@ -65,7 +65,8 @@ export async function restoreVolume(invocation: Invocation, context: VerbContext
   const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
   if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`);
   output.document('volume-restore', result);
-  output.line(`Restored ${what}.`, `To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo ?? ''}\`.`);
+  output.line(`Restored ${what}.`);
+  if (result.undo !== null) output.line(`To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`);
   return undefined;
 }
 

@@ -9,14 +9,18 @@ import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 const POLL_MS = 100;
 const POLLS_MAX = 200;
 
-/** The deadline is in hundredths of a second since boot. At a shutdown, the script waits for the agent to hand the volumes over. */
+/**
+ * The deadline is in hundredths of a second since boot. At a shutdown, the script waits for the agent to hand the volumes over. It waits
+ * by reading a silent pipe, because `sleep` would be a new process each time.
+ */
 const SCRIPT = `lease=$1; deadline=0
+rm -f "$lease.pipe"; mkfifo "$lease.pipe" && exec 3<>"$lease.pipe" && rm "$lease.pipe" || exit
 trap ': >"$lease.stopping"; systemctl is-active --quiet robonet.service || exit 0' TERM
 while :; do
   read -r next <"$lease" && deadline=$next
   read -r up rest </proc/uptime
   [ "\${up%.*}\${up#*.}" -lt "$deadline" ] || break
-  sleep 0.5
+  read -r -t 0.25 -u 3
 done
 set -- "robonet-service-$2.service" "robonet-container-$2.*"
 for verb in 'kill --signal=KILL' 'stop --no-block' 'kill --signal=KILL'; do systemctl $verb "$@" 2>/dev/null; done
@@ -58,7 +62,7 @@ export class Fence {
     writeFileSync(script, SCRIPT);
     rmSync(`${this.#file}.stopping`, { force: true });
     const properties = ['After=robonet.service dbus.service', `RequiresMountsFor=${mount}`, 'KillMode=mixed', 'TimeoutStopSec=60s', 'OOMScoreAdjust=-1000'];
-    const command = ['/bin/sh', script, this.#file, this.#service];
+    const command = ['/bin/bash', script, this.#file, this.#service];
     const { code, stderr } = await outputOf(
       systemdRun({ name: this.unit, description: `roboNet fence of ${this.#service}`, mode: 'supervised', properties, command }),
     );

@@ -5,6 +5,7 @@ import { spawnConfined } from '../sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { inProcessGroup } from '../sandbox/process-group.ts';
 import { PATH } from '../sandbox/sandbox.ts';
+import { killLeftovers } from '../sandbox/systemd-run.ts';
 import { attachedUnit } from '../sandbox/systemd-sandbox.ts';
 
 const ERROR_CHARACTERS_MAX = 500;
@@ -18,10 +19,18 @@ export interface RootScript {
   readonly confinedTo?: string;
 }
 
+/** A script of an earlier agent may still be copying into a folder that the next one uses. */
+let leftoversKilled: Promise<void> | undefined;
+
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 /** Yields the output. Throws if the script or its input fails; leaving the loop stops the script. */
 export async function* streamAsRoot({ script, words, input, confinedTo }: RootScript): AsyncGenerator<Uint8Array> {
+  if (hasSystemd())
+    await (leftoversKilled ??= killLeftovers('robonet-root-*.service')).catch((error: unknown) => {
+      leftoversKilled = undefined;
+      throw error;
+    });
   const command = ['/bin/sh', '-euc', script, 'sh', ...words];
   const confinement = confinedTo === undefined ? [] : ['ProtectSystem=strict', `ReadWritePaths="${confinedTo}"`, 'RestrictAddressFamilies=AF_UNIX'];
   // Without default dependencies it can also start during a shutdown.

@@ -13,7 +13,7 @@ const STEP_MS = 250;
 const FAULTY_MS = 400_000;
 const SETTLING_MS = 150_000;
 /** The fence looks at its deadline this often. */
-const FENCE_POLL_MS = 500;
+const FENCE_POLL_MS = 250;
 const DETECTION_MS = 5_000;
 const NAMES = ['a', 'b', 'c'];
 
@@ -32,6 +32,7 @@ class SimNode {
   reachesQuorum = true;
   side = 0;
   lostSince: number | undefined;
+  promisedAt = 0;
   live: { epoch: number; writes: number } | undefined;
   newest: string | undefined;
   matched: { epoch: number; at: number } | undefined;
@@ -45,7 +46,7 @@ class SimNode {
 }
 
 export class VolumeSimulation {
-  readonly counts = { takeovers: 0, handovers: 0, writesWithoutQuorum: 0 };
+  readonly counts = { takeovers: 0, quickTakeovers: 0, handovers: 0, writesWithoutQuorum: 0 };
   readonly nodes: readonly SimNode[];
   readonly #rng: Rng;
   readonly #log: Versioned[];
@@ -59,7 +60,19 @@ export class VolumeSimulation {
 
   constructor(seed: number) {
     this.#rng = createRng(`volumes ${seed}`);
-    const value: VolumeSet = { id: '', epoch: 1, holder: 'a', base: null, standbys: [], waitMs: 0, isPinned: true, isPaused: false, volumes: {}, loss: null };
+    const value: VolumeSet = {
+      id: '',
+      epoch: 1,
+      holder: 'a',
+      base: null,
+      standbys: [],
+      waitMs: 0,
+      isPinned: true,
+      isPaused: false,
+      isDegraded: false,
+      volumes: {},
+      loss: null,
+    };
     this.#log = [{ value, revision: 0 }];
     this.nodes = NAMES.map((name) => new SimNode(name, 0.99 + 0.02 * this.#rng.next(), this.#current));
     this.#node('a').live = { epoch: 1, writes: 0 };
@@ -162,12 +175,17 @@ export class VolumeSimulation {
         const own = this.#observe(standby);
         if (own.holder === node.name && own.epoch === set.epoch && snapshot !== undefined)
           Object.assign(standby, { newest: snapshot, matched: { epoch: set.epoch, at: this.#clock(standby) } });
-        if (standby.lease.mayPromise(standby.entry, node.name, entry.revision))
-          this.#send(standby, node, () => (missing -= 1) === 0 && lease.onPromised(entry, askedAt));
+        if (standby.lease.promise(standby.entry, node.name, entry.revision, this.#clock(standby)))
+          this.#send(standby, node, () => {
+            if ((missing -= 1) > 0) return;
+            lease.onPromised(entry, askedAt);
+            node.promisedAt = askedAt;
+          });
       });
     const wanted = (record: VolumeSet): VolumeSet => {
       const standbys = NAMES.filter((name) => name !== node.name).slice(0, this.#standbyCount);
-      return { ...record, standbys, isPinned: standbys.length === 0, isPaused: false };
+      const isDegraded = standbys.length > 0 && askedAt - node.promisedAt > LIMITS.promiseMsMax;
+      return { ...record, standbys, isPinned: standbys.length === 0, isPaused: false, isDegraded };
     };
     if (!lease.hasWritten(entry.revision) || JSON.stringify(wanted(set)) !== JSON.stringify(set)) this.#write(node, wanted);
     this.#read(node, () => undefined);
@@ -188,8 +206,9 @@ export class VolumeSimulation {
     // An owner may also force a takeover, unless the service is pinned.
     if (chooseSuccessor(set, copies) !== node.name && !(this.#isFaulty && this.#chance(0.05))) return;
     this.#read(node, ({ value, revision }) => {
-      if (value.epoch === set.epoch && !value.isPinned && value.standbys.includes(node.name) && node.newest !== undefined)
-        this.#swap(node, revision, takenOver(value, node.name, node.newest), () => (this.counts.takeovers += 1));
+      if (value.epoch !== set.epoch || value.isPinned || !value.standbys.includes(node.name) || node.newest === undefined) return;
+      if (node.lease.beforeTakeover(value, this.#clock(node)) > 0) this.counts.quickTakeovers += 1;
+      this.#swap(node, revision, takenOver(value, node.name, node.newest), () => (this.counts.takeovers += 1));
     });
   }
 
@@ -292,7 +311,7 @@ export class VolumeSimulation {
   }
 
   #observe(node: SimNode): VolumeSet {
-    node.lease.observe(node.entry.value, this.#clock(node));
+    node.lease.observe(node.entry, this.#clock(node));
     return node.entry.value;
   }
 
