@@ -24,6 +24,7 @@ import { errors } from './errors.ts';
 import { totalBytes } from './generations.ts';
 import { shellWord } from './report.ts';
 import { BackupRun, type RunResult } from './run-backup.ts';
+import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
 
 export async function backup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
@@ -64,16 +65,14 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
     throw new Fault(objectErrors['RN-OBJECT-008'], `${path} ${found === 'other-files' ? 'is not empty' : 'holds the backup of another store'}`, {
       next: 'Choose a new folder.',
     });
-  const run = new BackupRun(client, context, folder, {
-    keep: invocation.number('keep'),
-    verifiesAll: invocation.flag('verify'),
-    allowsShrink: invocation.flag('allowShrink'),
-  });
+  const options = { keep: invocation.number('keep'), verifiesAll: invocation.flag('verify'), allowsShrink: invocation.flag('allowShrink') };
+  const run = new BackupRun(client, context, folder, options);
   if (invocation.flag('dryRun')) {
     const { toCopy, objects, carried, expired } = await run.preview();
     return sayWould(
       context,
       `copy ${toCopy} of ${counted(objects, 'object')} to ${path}`,
+      ...(await volumesOfMesh(client, context)).volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
       ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
       ...expired.map((number) => `delete generation ${number}`),
     );
@@ -82,15 +81,26 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   await mkdir(path, { recursive: true });
   const unlock = await lockFolder(path);
   collectBuffersEarly();
-  const result = await run.run().finally(unlock);
+  const time = Date.now();
+  const [result, volumes] = await run
+    .run()
+    .then(async (objects) => [objects, await new VolumeBackup(client, context, folder).run({ ...options, keep: objects.generation.keep, time })] as const)
+    .finally(unlock);
   const { report, generation, ...rest } = result;
-  const failure = failureOf(result, shellWord(place.path));
-  const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes: totalBytes(generation.entries) };
-  const lost = { lostGenerations: await folder.countSetAside(), lostVersions: rest.lost.length };
+  const failure = failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];
+  const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0);
+  const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes };
+  const lost = {
+    lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
+    lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0),
+  };
   await record(failure === undefined ? { good: { ...good, ...lost } } : { failure });
-  const document = { ...report, backup: { generation: generation.number, ...rest } };
+  report.failed.push(...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []));
+  const document = { ...report, ...(volumes && { volumes: volumes.names }), backup: { generation: generation.number, ...rest } };
   finish(context, document, 'backed up', ` to ${path}`);
   output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(rest.verifiedBytes)} read back`);
+  if (volumes !== undefined)
+    output.line(`${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied`);
   if (!output.json)
     output.complain(
       ...rest.repaired.map((name) => printable(`repaired: ${name}`)),

@@ -1,5 +1,5 @@
 /** The files of a backup (docs/internals/backups.md). All but the marker and the cursor are sealed with the store's key. */
-import { randomBytes } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import { lstat, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -31,6 +31,21 @@ export class BackupFolder {
   constructor(path: string, key: StoreKey) {
     this.path = path;
     this.#key = key;
+  }
+
+  /** The backup of volumes within this one. */
+  volumes(): BackupFolder {
+    return new BackupFolder(join(this.path, 'volumes'), this.#key);
+  }
+
+  /** A version that equal content shares. It is keyed, so the names of files reveal nothing. */
+  versionOf(content: Uint8Array): string {
+    return createHmac('sha256', this.#key.derive('backup chunk')).update(content).digest().toString('hex', 0, 16);
+  }
+
+  /** All that have a file, listed or not. */
+  async versions(): Promise<string[]> {
+    return (await this.#names('data')).filter((name) => /^[0-9a-f]{32}$/.test(name));
   }
 
   /** Without an intact marker, a backup is recognised by a generation that the key opens. */
@@ -114,7 +129,7 @@ export class BackupFolder {
     return versions;
   }
 
-  async write({ version }: Entry, content: AsyncIterable<Uint8Array>): Promise<void> {
+  async write({ version }: Entry, content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     const seal = (position: number, plain: Uint8Array): Uint8Array => this.#seal(`backup ${version} ${position}`, plain);
     async function* blocks(): AsyncGenerator<Uint8Array> {
       const block = Buffer.allocUnsafe(BLOCK_BYTES);

@@ -12,14 +12,14 @@ const keyFile: OptionSpec = { flags: '--key-file <file>', text: 'the recovery ke
 
 const backup: VerbSpec = {
   name: 'backup',
-  summary: 'write an encrypted copy of the store to a folder, once or on a schedule',
+  summary: 'write an encrypted copy of the store and the volumes to a folder, once or on a schedule',
   description:
     'A run copies what has changed into a new generation, and verifies and repairs earlier files. Restoring it on another mesh needs `robonet store key`.',
   arguments: [{ form: '<folder>', text: 'an empty folder, or an earlier backup of this store' }],
   options: [
     { flags: '--keep <count>', text: 'generations to keep (default: as before, at first 30; for a schedule, 30 days of runs)', parse: parseCount },
     { flags: '--verify', text: 'read back every file, however large the backup is', conflicts: ['on', 'off'] },
-    { flags: '--allow-shrink', text: 'drop the objects that the store has lost', conflicts: ['on', 'off'] },
+    { flags: '--allow-shrink', text: 'drop the objects and volumes that the mesh has lost', conflicts: ['on', 'off'] },
     { flags: '--system-disk', text: 'write although no disk is mounted there' },
     { flags: '--on <node>', text: 'the node that has the folder; without --every, run its scheduled backup now', complete: nodeNames },
     { flags: '--every <duration>', text: 'with --on: run now, and then at this interval', parse: parseDuration },
@@ -68,6 +68,8 @@ const restore: VerbSpec = {
       conflicts: ['asOf'],
     },
     { flags: '--missing', text: 'with --from: leave the objects that have changed since as they are' },
+    { flags: '--volume <name>', text: 'with --from: only SERVICE/VOLUME, or the volumes of SERVICE, even if they exist', conflicts: ['missing'] },
+    { flags: '--on <node>', text: 'with --from: the node that gets new volumes (default: this node)', complete: nodeNames },
     keyFile,
     acceptRisk,
     dryRunOption,
@@ -75,13 +77,15 @@ const restore: VerbSpec = {
   examples: [
     ['robonet store restore docs/report.pdf', 'undo a deletion or overwrite'],
     ['robonet store restore photos --as-of 2d', 'put a folder back as it was two days ago'],
-    ['robonet store restore --from /mnt/usb/backup --key-file store.key', 'fill a new mesh'],
+    ['robonet store restore --from /mnt/usb/backup --key-file store.key', 'fill a new mesh with the objects and volumes'],
+    ['robonet store restore --from /mnt/usb/backup --volume db --as-of 20d', 'replace the data of the service db'],
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
+    if (invocation.text('volume') !== undefined) return (await import('./volume-restore.ts')).restoreNamedVolumes(invocation, context);
     if (invocation.text('from') !== undefined) return (await import('./restore-command.ts')).restoreBackup(invocation, context);
-    if (invocation.number('generation') !== undefined || invocation.flag('missing'))
-      throw new Fault('RN-CLI-001', '--generation and --missing need --from FOLDER');
+    if (invocation.number('generation') !== undefined || invocation.flag('missing') || invocation.text('on') !== undefined)
+      throw new Fault('RN-CLI-001', '--generation, --missing and --on need --from FOLDER');
     const time = invocation.number('asOf');
     if (time !== undefined) return (await import('#agent/features/objects/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');

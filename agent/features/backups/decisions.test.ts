@@ -1,5 +1,7 @@
+import { createCipheriv, hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
+import { chunksOf } from './archive-chunks.ts';
 import { whyUnmounted } from './disk.ts';
 import { dueForVerification, expired } from './generations.ts';
 import { problemOf } from './report.ts';
@@ -46,4 +48,16 @@ test('a schedule is overdue after two intervals, also without a good run or with
   expect(codeOf({ schedule: null, lastGood: { at: 0 } })).toBeUndefined();
   for (const lastGood of [null, { at: now - 3 * DAY }, { at: now + 40 * DAY }]) expect(codeOf({ lastGood })).toBe('BACKUP_OVERDUE');
   expect(codeOf({ schedule: { ...schedule, ended: 'kim is no longer an operator' }, lastGood: { at: now } })).toBe('BACKUP_FAILED');
+});
+
+test('chunks add up to the archive, however it arrives, and an inserted file changes few of them', async () => {
+  const archive = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(24 * 2 ** 20));
+  const cut = async (...pieces) => Array.fromAsync(chunksOf(pieces), (chunk) => Buffer.from(chunk));
+  const hashes = (chunks) => chunks.map((chunk) => hash('md5', chunk));
+  const whole = await cut(archive);
+  expect(Buffer.concat(whole).equals(archive)).toBe(true);
+  expect(whole.length).toBeGreaterThan(6);
+  expect(hashes(await cut(archive.subarray(0, 7), archive.subarray(7, 3_000_001), archive.subarray(3_000_001)))).toEqual(hashes(whole));
+  const [kept, changed] = [hashes(whole), hashes(await cut(Buffer.alloc(1_536, 1), archive))];
+  expect(changed.filter((each) => !kept.includes(each)).length).toBeLessThanOrEqual(2);
 });

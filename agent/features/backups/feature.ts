@@ -1,10 +1,10 @@
-/** Encrypted backups of the object store to a disk, by hand or on a schedule. */
+/** Encrypted backups of the object store and of volumes to a disk, by hand or on a schedule. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 
 export const backups: Feature = {
   name: 'backups',
-  requires: ['approvals', 'objects', 'status', 'workflows'],
+  requires: ['approvals', 'objects', 'status', 'volumes', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

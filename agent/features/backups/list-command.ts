@@ -25,8 +25,16 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     );
   const path = invocation.argument(0);
   if (path !== undefined) {
-    const generations = await generationsOf(await openBackup(path, invocation, context)).catch(rethrowLocal);
-    output.document('store-generations', { generations });
+    const folder = await openBackup(path, invocation, context);
+    const generations = (await generationsOf(folder).catch(rethrowLocal)).map(({ view }) => view);
+    const volumeGenerations = (await generationsOf(folder.volumes(), true).catch(rethrowLocal)).map(({ view: { number, time, state, bytes }, names }) => ({
+      number,
+      time,
+      state,
+      bytes,
+      volumes: names,
+    }));
+    output.document('store-generations', { generations, volumeGenerations });
     const rows = generations.map(({ number, time, state, objects, missing, bytes }) => [
       String(number),
       time === null ? '-' : formatLocal(time).slice(0, 19),
@@ -35,6 +43,18 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       missing === 0 ? state : `${missing} not copied`,
     ]);
     table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
+    if (volumeGenerations.length === 0) return undefined;
+    output.line('');
+    table(
+      ['GENERATION', 'STARTED', 'SIZE', 'STATE', 'VOLUMES'],
+      volumeGenerations.map(({ number, time, bytes, state, volumes }) => [
+        String(number),
+        time === null ? '-' : formatLocal(time).slice(0, 19),
+        formatBytes(bytes),
+        state,
+        volumes.join(', '),
+      ]),
+    );
     return undefined;
   }
   const [backups, now] = [await clientFor(invocation).call('backups.list', {}), Date.now()];
@@ -54,8 +74,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? [])) output.line('', printable(text), printable(`  ${next}`));
 }
 
-async function generationsOf(folder: BackupFolder): Promise<GenerationView[]> {
-  const views: GenerationView[] = [];
+async function generationsOf(folder: BackupFolder, hasNames = false): Promise<{ view: GenerationView; names: string[] }[]> {
+  const views = [];
   const present = new Set<string>();
   for (const number of await folder.numbers()) {
     const { generation } = await folder.readGeneration(number);
@@ -63,7 +83,8 @@ async function generationsOf(folder: BackupFolder): Promise<GenerationView[]> {
     for (const version of await folder.present(entries.filter((entry) => !present.has(entry.version)))) present.add(version);
     const missing = entries.filter(({ version }) => !present.has(version)).length;
     const state = generation === undefined ? 'damaged' : missing > 0 ? 'incomplete' : 'complete';
-    views.push({ number, time: generation?.time ?? null, state, objects: entries.length, missing, bytes: totalBytes(entries) });
+    const view = { number, time: generation?.time ?? null, state, objects: entries.length, missing, bytes: totalBytes(entries) } as const;
+    views.push({ view, names: hasNames ? [...new Set(entries.map(({ name }) => name))] : [] });
   }
   return views;
 }

@@ -8,6 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { BackupFolder } from './backup-folder.ts';
+import type { Generation } from './generations.ts';
 
 export async function openBackup(path: string, invocation: Invocation, context: VerbContext): Promise<BackupFolder> {
   const keyFile = invocation.text('keyFile');
@@ -20,4 +21,24 @@ export async function openBackup(path: string, invocation: Invocation, context: 
     });
   if (found !== 'ours') throw new Fault(errors['RN-OBJECT-008'], `${path} holds no backup`, { next: 'Check the path, and that its disk is mounted.' });
   return folder;
+}
+
+/** The newest generation that fits, and the damaged ones after it. */
+export async function chooseGeneration(
+  folder: BackupFolder,
+  wanted: number | undefined,
+  asOf = Infinity,
+): Promise<{ generation: Generation; skipped: number[] }> {
+  const [numbers, skipped] = [await folder.numbers(), [] as number[]];
+  for (const number of numbers.toReversed().filter((each) => wanted === undefined || each === wanted)) {
+    const { generation } = await folder.readGeneration(number);
+    if (generation === undefined) skipped.push(number);
+    else if ((generation.time ?? 0) <= asOf) return { generation, skipped };
+  }
+  if (numbers.length === 0)
+    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
+      next: 'Run `robonet store backup` again on the mesh that made it.',
+    });
+  const what = wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
+  throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, { next: `List them with \`robonet store backups ${folder.path}\`.` });
 }

@@ -11,15 +11,15 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { BackupFolder } from './backup-folder.ts';
-import { type Entry, type Generation, resolve } from './generations.ts';
-import { openBackup } from './open-backup.ts';
+import { type Entry, resolve } from './generations.ts';
+import { chooseGeneration, openBackup } from './open-backup.ts';
+import { restoreAbsentVolumes } from './volume-restore.ts';
 
 export async function restoreBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
   const [client, options, only] = [clientFor(invocation), patient(context), invocation.argument(0) ?? ''];
   const folder = await openBackup(invocation.text('from') ?? '', invocation, context);
-  const { generation, skipped } = await choose(folder, invocation.number('generation'), invocation.number('asOf')).catch(rethrowLocal);
+  const { generation, skipped } = await chooseGeneration(folder, invocation.number('generation'), invocation.number('asOf')).catch(rethrowLocal);
   const present = await folder.present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries).catch(rethrowLocal);
   const entries = resolve(generation, ({ version }) => present.has(version)).filter(({ name }) => name === only || name.startsWith(asFolder(only)));
   if (entries.length === 0 && only !== '')
@@ -54,6 +54,11 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   });
   const verified = [...report.done.map(({ name }) => name), ...(invocation.flag('missing') ? [] : report.unchanged)];
   report.failed.push(...skipped.map((number) => ({ name: `generation ${number}`, error: `damaged; generation ${generation.number} was used instead` })));
+  const asOf = invocation.number('generation') === undefined ? invocation.number('asOf') : (generation.time ?? 0);
+  const volumes = only === '' ? await restoreAbsentVolumes(invocation, context, folder, asOf) : { restored: [], failed: [] };
+  report.failed.push(...volumes.failed);
+  if (volumes.restored.length > 0) report.volumes = volumes.restored;
+  would.push(...volumes.restored.map((name) => `restore volume ${name}`));
   if (isDryRun) {
     sayWould(context, ...would, ...report.failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
     if (would.length + report.failed.length === 0) output.note('Nothing to restore: the backup is intact, and the store has all of its objects.');
@@ -70,20 +75,4 @@ function isStored({ etag, version, metadata }: Entry, stored: ObjectInfo | null)
     (stored.etag === etag || stored.metadata['restored-from'] === version) &&
     Object.entries(metadata).every(([key, value]) => key === 'restored-from' || stored.metadata[key] === value)
   );
-}
-
-/** The newest generation that fits, and the damaged ones after it. */
-async function choose(folder: BackupFolder, wanted: number | undefined, asOf = Infinity): Promise<{ generation: Generation; skipped: number[] }> {
-  const [numbers, skipped] = [await folder.numbers(), [] as number[]];
-  for (const number of numbers.toReversed().filter((each) => wanted === undefined || each === wanted)) {
-    const { generation } = await folder.readGeneration(number);
-    if (generation === undefined) skipped.push(number);
-    else if ((generation.time ?? 0) <= asOf) return { generation, skipped };
-  }
-  if (numbers.length === 0)
-    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
-      next: 'Run `robonet store backup` again on the mesh that made it.',
-    });
-  const what = wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
-  throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, { next: `List them with \`robonet store backups ${folder.path}\`.` });
 }

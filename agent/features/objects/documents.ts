@@ -21,6 +21,7 @@ const transfer = {
     })
     .optional()
     .describe('from `store backup`'),
+  volumes: z.array(z.string()).optional().describe('the volumes that the backup holds, or that were restored from it'),
   kept: z
     .array(z.strictObject({ path: z.string(), keptAs: z.string() }))
     .optional()

@@ -28,6 +28,8 @@ export interface TransferReport {
   readonly failed: { readonly name: string; readonly error: string }[];
   /** What `--mirror` deleted. */
   removed?: string[];
+  /** The volumes that a backup holds, or that were restored. */
+  volumes?: readonly string[];
   /** Local files that were not overwritten or deleted, and where they are now. */
   kept?: { readonly path: string; readonly keptAs: string }[];
 }
