@@ -116,7 +116,7 @@ interface FrameWords {
   readonly commands: readonly string[];
   /** Templates with `(either|or)`, `[optional]` and `{slot}` for speech recognisers. The first is the read-back and the item of the switch menu. */
   readonly examples: readonly [string, ...string[]];
-  /** One word of each list must be said, in any order and any inflection. */
+  /** One word of each list must be said, in any order and any inflection. `=models` is only that form. */
   readonly nouns?: readonly string[];
   /** Words that may be said, because the answer or the change covers them anyway. Any other content word rules the frame out. */
   readonly also?: string;
@@ -184,14 +184,14 @@ export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay,
   broke, shape, condition, situation, rundown, matter, holding up, acting up, playing up, in order, bad, green, inspect, attention, worry, coping, faring`;
 
 /** Further words of such a question. */
-export const ABOUT_STATE = `${STATE_WORDS}, not, no, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on`;
+export const ABOUT_STATE = `${STATE_WORDS}, not, no, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently`;
 
 /** Ways to ask for the latest of something, and for its time. */
 export const LATEST_WORDS = 'last, latest, recent, most recent, most recently, newest, when, how long ago, how long since, how old, time, date, ever';
 
 /** Ways to name the version before the present one. */
 export const EARLIER_WORDS = `previous, last, latest update, latest change, latest deploy, most recent update, most recent change, old, older, earlier, prior, former, good, known good, working, healthy, stable, version, revision, release, one, its,
-  update, upgrade, change, deploy, deployment, rollout, before, it was, how, what`;
+  update, upgrade, change, deploy, deployment, rollout, before, from before, it was, how, what`;
 
 /** Ways to ask for what a program printed. */
 export const LOG_WORDS = 'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging, console, journal, spit out';

@@ -62,6 +62,14 @@ async function overview(backups: readonly Destination[], _: unknown, { api }: An
   };
 }
 
+function destinationOf({ backup }: { readonly backup: string }): { node: string; path: string } {
+  return { node: backup.slice(0, backup.indexOf(':')), path: backup.slice(backup.indexOf(':') + 1) };
+}
+
+function started(_: unknown, { backup }: { readonly backup: string }): Answer {
+  return { text: `The backup to ${backup} has started; \`robonet store backups\` shows how it ends.` };
+}
+
 function backUp(asked: { readonly folder: string; readonly node: string | undefined }): readonly string[] {
   return ['store', 'backup', asked.folder, ...optionWords('--on', asked.node)];
 }
@@ -79,7 +87,7 @@ export const vocabulary: Vocabulary = {
         'are (the|my) backups (okay|working|up to date)',
       ],
       nouns: [
-        `backup, back-up, backed up, last backup, latest backup, newest backup, recent backup, successful backup, good backup, store backup, any backup, backup of store, last back up,
+        `backup, back-up, backed up, last backup, latest backup, newest backup, recent backup, successful backup, good backup, working backup, valid backup, usable backup, have backup, store backup, any backup, backup of store, last back up,
           i back up, backup status, backup state, backup health, backup overdue, scheduled backup`,
       ],
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, ${CONTENTS}, old, ran, succeed, successful, successfully, finish, complete, done, up to date, fresh, stale, overdue, late, go, went, made, taken, next, due,
@@ -96,8 +104,19 @@ export const vocabulary: Vocabulary = {
       also: CONTENTS,
       nouns: ['store, data, file, everything, now'],
       slots: { backup: { type: SCHEDULED, isRequired: true } },
-      input: ({ backup }) => ({ node: backup.slice(0, backup.indexOf(':')), path: backup.slice(backup.indexOf(':') + 1) }),
-      answer: (_, { backup }) => ({ text: `The backup to ${backup} has started; \`robonet store backups\` shows how it ends.` }),
+      input: destinationOf,
+      answer: started,
+    }),
+    frame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['run the store backup to {backup}'],
+      verbs: START,
+      nouns: ['store backup, backup of store, scheduled backup'],
+      also: CONTENTS,
+      slots: { backup: { type: SCHEDULED, isRequired: true } },
+      input: destinationOf,
+      answer: started,
     }),
     commandFrame({
       method: 'backups.run',

@@ -54,6 +54,16 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'forge.list',
       commands: ['forge list'],
+      examples: ['list the models'],
+      nouns: ['=models', 'list, show, which, what, any, i run, we run'],
+      also: 'i run, we run, choose, try',
+      precedes: true,
+      input: () => ({}),
+      answer: (list) => modelsAnswer(list, {}),
+    }),
+    frame({
+      method: 'forge.list',
+      commands: ['forge list'],
       examples: ['where is the model {model} running'],
       nouns: [`${STATE_WORDS}, where, loaded, installed, serve, host, which node, which machine, which pi, we have, i have`],
       also: ABOUT_STATE,

@@ -39,7 +39,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `published, url, domain, domain name, dns name, dns record, dns entry, local name, .local name, .local, local address, .local address, mdns name, mdns, web address, service address,
           service name, app address, addresses of services, addresses of apps, links to services, links to apps, floating ip, floating address, virtual ip, vip, ingress, proxy,
-          reverse proxy, endpoint, which names, what names, list names, show names`,
+          reverse proxy, =routes, endpoint, which names, what names, list names, show names`,
       ],
       also: ABOUT_NAMES,
       input: () => ({}),

@@ -13,7 +13,7 @@ export const FILLERS =
   wondering, wonder, curious, possible, is it possible, able, enough, plenty, installed, pending, waiting, outstanding, behind, missing, on the network, on my network,
   in the network, on the lan, in use right now, in total, side by side, respectively, combined with, exactly what, keep an eye on, monitor, watch, breakdown, readout, figure, data, table, picture, look like, stay, staying, keeping, interesting, way, asap, mind,
   giving, telling, listing, finding, go, come, appear, approximately, general, basic, detailed, worried, concerned, think, hoping, love, wish, sure, double check,
-  across the board, individual, individually, separately, stand, standing, sits, called, named, out there, over there, up there, over on, at all, by any chance, anymore, even,
+  across the board, individual, individually, separately, stand, standing, sits, called, named, out there, over there, up there, over on, at all, by any chance, themselves, anymore, even,
   against, through, into, inside, regarding, concerning, right, rather, fairly, somewhat, way too, far too, a little, kinda, sort of, become, becoming, holding, report back,
   output, look up, look into, look over, go through, go over, name, work out, identify, spot, detect, search, look for, looking for, out of them,
   of the bunch, of all, under the hood, this minute, as of now, so far, live, real, actual, exact, rough, short summary, little bit, near, nearing, close to, approaching,

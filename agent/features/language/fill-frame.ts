@@ -11,7 +11,9 @@ import { textOf } from './tokenize.ts';
 /** Consecutive words. `next` is the position after them. */
 interface Gram {
   readonly text: string;
+  /** The stems, and the form that a noun with `=` must have. */
   readonly key: string;
+  readonly exact: string;
   readonly typed: string;
   readonly start: number;
   readonly next: number;
@@ -81,8 +83,10 @@ export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon,
   const grams = words.map(({ start }, at) =>
     words.slice(at, at + LIMITS.phraseWordsMax).map(({ end }, extra): Gram => {
       const next = at + extra + 1;
+      const text = textOf(words.slice(at, next));
       return {
-        text: textOf(words.slice(at, next)),
+        text,
+        exact: `=${text}`,
         key: stems.slice(at, next).join(' '),
         typed: sentence.slice(start, end),
         start,
@@ -91,7 +95,7 @@ export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon,
       };
     }),
   );
-  return { sentence, utterance, lexicon, now, grams, keys: new Set(grams.flat().map(({ key }) => key)) };
+  return { sentence, utterance, lexicon, now, grams, keys: new Set(grams.flat().flatMap(({ key, exact }) => [key, exact])) };
 }
 
 /** A frame whose verb and nouns are in the sentence. */
@@ -183,7 +187,7 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
     if (secondPart !== undefined && at < secondPart && next > secondPart) break;
     const isChange = verbs.size === 0 && changes.some((change) => at >= change.at && next <= change.next);
     if (isVerb(gram, at, compiled, said)) moves.push({ next, score: SCORES.verb, bits: 1 });
-    const bits = isChange ? 0 : nouns.reduce((all, list, index) => all | (list.has(key) ? 2 << index : 0), 0);
+    const bits = isChange ? 0 : nouns.reduce((all, list, index) => all | (list.has(key) || list.has(gram.exact) ? 2 << index : 0), 0);
     const nounScore = bits === 0 ? 0 : scoreOfNoun(key);
     if (bits !== 0) moves.push({ next, score: nounScore, bits });
     const isOwn = also.has(key) || slots.some((slot) => isNameType(slot.type) && slot.words.has(key));

@@ -31,7 +31,9 @@ const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with
   robonet, so, just, still, currently, current, now, right now, at moment, at present, already, again, yet, really, actually, exactly, quick, so far, at all, exist, over, out there,
   box, host, computer, board, device, homelab, which pi, what pi, any pi, which server, what server, each one, every one, everyone, everybody, whole, entire, overall, both, also, too, then, very, quite,
   pretty, even, own, called, seem, appear, wonder, wondering, curious, idea, remember, able, will, into, within, inside, among, regarding, anymore, these days, nowadays, presently, in total, altogether,
-  number of, count, brief, short, full list, complete list, print out, dump, enumerate, browse, review, find out, figure out, go through, rundown, overview, summary, breakdown, info, information, detail`;
+  number of, count, brief, short, full list, complete list, print out, dump, enumerate, browse, review, find out, figure out, go through, rundown, overview, summary, breakdown, info, information, detail,
+  thing, stuff, itself, themselves, belong, come up, came up, show up, showed up, pop up, popped up, properly, correctly, successfully, identify, examine, think, sure, help me, interested in, aware of,
+  roughly, approximately, general, basic, detailed, simple, actual, exact, around, through, look like, looking like, sitting, by any chance, happen to, supposed to, meant to, kind of, sort of, such, myself`;
 const ORDER_FILLERS = 'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap';
 
 export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
@@ -55,7 +57,12 @@ export function keyOf(phrase: string): string {
     .join(' ');
 }
 
-const keysOf = (list = ''): ReadonlySet<string> => new Set(phrases(list).map(keyOf).filter(Boolean));
+const keysOf = (list = ''): ReadonlySet<string> =>
+  new Set(
+    phrases(list)
+      .map((phrase) => (phrase.startsWith('=') ? phrase : keyOf(phrase)))
+      .filter(Boolean),
+  );
 
 /** Not stemmed in orders, where "ons" is no "on". */
 export const FILLER_KEYS = { question: keysOf(QUESTION_FILLERS), order: keysOf(ORDER_FILLERS) } as const;

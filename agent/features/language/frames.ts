@@ -76,6 +76,7 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
         : isReport ||
           here[0]?.followsComma === true ||
           /^(it|them)$/.test(words[next] ?? '') ||
+          /\b(would|should|might|must)\b/.test(before) ||
           (/\b(i|we|you|to|not|never|and|then)$/.test(before) && !/\b(did|does|why|when|failed|due|safe)\b/.test(before));
     return isVerb ? [{ at, next }] : [];
   });
@@ -168,7 +169,7 @@ export function askForSlot(said: Said, frames: readonly CompiledFrame[], names: 
   if (slot === undefined || type === undefined || !(isNamed || isStarted)) return;
   const values = isNameType(type) ? (names.get(type) ?? []) : type === 'node' ? said.lexicon.names : [];
   const question = isNameType(type)
-    ? `which ${phrases(type.nouns)[0] ?? ''}?${names.get(type)?.length === 0 ? ' The mesh has none.' : ''}`
+    ? `which ${phrases(type.nouns)[0] ?? ''}?${names.get(type)?.length === 0 && type.unlisted === undefined ? ' The mesh has none.' : ''}`
     : (MISSING[typeof type === 'string' ? type : ''] ?? `the ${slot.name} is missing.`);
   const offered = values.length > LIMITS.choicesMax ? [] : values;
   offer(question, said, ...offered.map((value) => wordingOf(compiled, [...fills, { slot, values: [value], typed: value }])));

@@ -11,7 +11,7 @@ const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;
 const LEVELS = { error: 'error, failure, critical, fatal, severe, exception', warning: 'warning, problem, issue, complaint, complain' };
 const NOTABLE = `recent, latest, last, new, unusual, interesting, important, bad, odd, strange, weird, funny, serious, major, noteworthy, of note, summarize, summarise, history, notable, should,
-  went, up, out of ordinary, worth knowing, log, sequence`;
+  went, up, doing, out of ordinary, worth knowing, log, sequence`;
 const OFFLINE = 'offline, down, unreachable, reboot, restarted, crash, die, died, asleep, sleep';
 const LINES = 'log, logged, logging, message, line, entry';
 
@@ -67,11 +67,20 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'logs.timeline',
+      commands: ['events'],
+      examples: ['show the last {count} events'],
+      nouns: ['event', 'last, latest, most recent'],
+      slots: { count: { type: 'number', isRequired: true } },
+      input: ({ count }) => ({ limit: Math.min(Math.max(count, 1), LIMITS.linesMax) }),
+      answer: (found) => linesAnswer({ ...found, truncated: false }, 'of the timeline'),
+    }),
+    frame({
+      method: 'logs.timeline',
       commands: ['timeline'],
       examples: ['summarize [{nodes}] {range}'],
       nouns: [
         `summary, summarize, summarise, rundown, overview, report, digest, activity, going on, news, change, unusual, interesting, odd, strange, weird, bad, notable, noteworthy, trouble, problem, issue,
-          wrong, fail, hiccup, drama, quiet, ok, okay, fine, all right, alright, stable, smoothly, how did, how was, how were, go well`,
+          wrong, fail, hiccup, drama, quiet, ok, okay, fine, all right, alright, stable, smoothly, how did, how has, how have, how was, how were, go well`,
       ],
       also: `${NOTABLE}, go, run, thing, stay`,
       slots: { nodes, range: { type: 'range', isRequired: true } },

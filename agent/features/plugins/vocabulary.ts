@@ -45,7 +45,7 @@ export const vocabulary: Vocabulary = {
       commands: ['plugin list', 'plugin show'],
       examples: ['(list|show [me]) [the] plugins', '(what|which) plugins (are installed|do we have)', 'is the {name} plugin (running|working|okay)'],
       nouns: [PLUGIN.nouns],
-      also: `${ABOUT_STATE}, installed, enabled, disabled, loaded, version, suspended, paused, deployed, added, misbehaving, use, using, permission, allowed, access, error`,
+      also: `${ABOUT_STATE}, installed, enabled, disabled, loaded, version, suspended, paused, deployed, added, misbehaving, use, using, permission, allowed, access`,
       slots: { name: { type: PLUGIN }, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: overview,

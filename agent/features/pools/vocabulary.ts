@@ -12,7 +12,7 @@ const POOL: NameType = {
 };
 const pool = { type: POOL, isRequired: true, after: 'pool' } as const;
 const JOBS = `${STATE_WORDS}, job, worker, left, remaining, waiting, pending, queued, done, finished, complete, backlog, busy, far, along, long, big, size, empty, parked, item, work, process,
-  fast, speed, rate, throughput, eta, until, idle, outstanding, unfinished, succeeded, processed, stats, statistics, depth, length, slow, stalled, moving, go, in flight, task, percent, percentage`;
+  fast, speed, rate, throughput, eta, until, idle, outstanding, unfinished, succeeded, processed, stats, statistics, depth, length, slow, stalled, moving, go, in flight, task, percent, percentage, error`;
 
 const STATES = {
   waiting: 'waiting, pending, queued',

@@ -1,10 +1,19 @@
 /** Sentences about Sentinel. */
-import { type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { type Answer, type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 const node = { type: 'node', isRequired: true } as const;
 const SUSPICION =
   'sentinel, quarantine, suspicious, suspiciously, misbehave, behave, behaviour, behavior, compromised, hacked, intruder, intrusion, attack, isolated, flagged, restricted, throttled by sentinel, threat, rogue, blocked, malicious, shady, sketchy, hacker, ransomware, tampering, breach, security alert, security incident, security event, acting strangely, acting weird, acting oddly';
-const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer, sign, being, spotted, report, traffic, recent, happening, member, end up`;
+const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer, sign, being, spotted, report, traffic, recent, happening, member, end up, odd, strange, unusual, fishy, recently, lately`;
+
+function overview({ peers, mode }: OutputOf<Api['sentinel.status']>): Answer {
+  const unusual = peers.filter(({ stage }) => stage !== 'normal');
+  return {
+    text: `${unusual.length === 0 ? 'All peers behave normally' : unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}. Sentinel's mode is ${mode}.`,
+    rows: unusual.map(({ name, stage, next }) => ({ node: name, stage, next })),
+  };
+}
 
 const mode = (mode: 'enforce' | 'observe', words: string): AnyFrame =>
   frame({
@@ -28,13 +37,17 @@ export const vocabulary: Vocabulary = {
       nouns: [SUSPICION],
       also: `${ALSO}, enforcing, observing`,
       input: () => ({}),
-      answer: ({ peers, mode }) => {
-        const unusual = peers.filter(({ stage }) => stage !== 'normal');
-        return {
-          text: `${unusual.length === 0 ? 'All peers behave normally' : unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}. Sentinel's mode is ${mode}.`,
-          rows: unusual.map(({ name, stage, next }) => ({ node: name, stage, next })),
-        };
-      },
+      answer: overview,
+    }),
+    frame({
+      method: 'sentinel.status',
+      commands: ['sentinel status'],
+      examples: ['[is there] any suspicious activity'],
+      nouns: ['suspicious, unusual, strange, odd, weird, fishy, abnormal', 'activity, behavior, behaviour, acting, behaving'],
+      also: ALSO,
+      precedes: true,
+      input: () => ({}),
+      answer: overview,
     }),
     frame({
       method: 'sentinel.explain',

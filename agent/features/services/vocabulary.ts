@@ -113,7 +113,7 @@ export const vocabulary: Vocabulary = {
         `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
           started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, finished, done, came back, come back`,
       ],
-      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping`,
+      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts`,
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: ([service], { name, node }) => {
@@ -141,6 +141,25 @@ export const vocabulary: Vocabulary = {
       slots: { name, other: name },
       input: () => ({}),
       answer: (all, { name, other }) => ({ text: all.flatMap((one) => (one.name === name || one.name === other ? [stateOf(one)] : [])).join(' ') }),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: ['did {name} fail {range}'],
+      nouns: ['crash, fail, die, died, down, restarted, outage, problem, issue, trouble, stable, was, did'],
+      also: `${ABOUT_STATE}, go, went, stay, time, often, when, point`,
+      slots: { name, range: { type: 'range', isRequired: true } },
+      input: ({ range }) => ({ from: range.from, to: range.to }),
+      answer: ({ lines, truncated, unreachable }, { name, range }) => {
+        const own = lines.filter(({ code, text }) => code?.startsWith('SERVICE_') === true && text.split(/[^\w-]+/).includes(name));
+        const last = own.findLast(({ level }) => level === 'warning' || level === 'error');
+        const scope = truncated ? `since ${momentWords(lines[0]?.at ?? range.from)}, and earlier events were not read` : range.text;
+        const text =
+          last === undefined
+            ? `No problem of ${name} is recorded ${scope}.`
+            : `The latest problem of ${name} ${range.text} was on ${momentWords(last.at)}: ${last.text}.`;
+        return { text: text + unknownFor(unreachable), rows: own.map(({ at, node, text }) => ({ time: momentWords(at), node, event: text })) };
+      },
     }),
     frame({
       method: 'services.list',
@@ -173,7 +192,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['what is the address of {name}', 'how do i reach [the] {name}'],
       nouns: [
-        `url, link, address, web address, ip, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, https,
+        `url, link, address, web address, ip, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, by name, https,
           i open, i reach, i access, i get to, i connect to, i browse to, i visit, to reach, to open, to access`,
       ],
       also: 'under, name, use, using, local, lan, network, outside, phone, page, point, available, reachable, ui, set up, enabled',
@@ -273,7 +292,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.rollback',
       commands: ['service update', 'app rollback'],
       examples: ['undo the last update of {name}'],
-      verbs: 'undo, put back, take back, go back, switch back, bring back, back out, return, restore',
+      verbs: 'undo, put back, take back, go back, switch back, bring back, get back, back out, return, restore',
       nouns: ['update, upgrade, deploy, deployment, rollout, change, version, release'],
       also: EARLIER_WORDS,
       slots: { name },

@@ -6,13 +6,13 @@ import type { VolumeView } from './contract.ts';
 
 /** A service's name stands for all its volumes. */
 const VOLUME: NameType = {
-  nouns: 'volume, data, service, app, database, persistent volume, data volume',
+  nouns: 'volume, data, service, app, database, storage, persistent volume, data volume',
   list: async (api) => [...new Set((await api.call('volumes.list', {})).flatMap(({ service, name }) => [service, `${service}/${name}`]))],
   aliases: (reference) => reference.split('/').slice(1),
 };
 const volume = { type: VOLUME, isRequired: true } as const;
 const COPIES =
-  'standby, replicated, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, protected, unprotected';
+  'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use`;
 const TO_A_TIME = 'from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about';
 
@@ -73,7 +73,7 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.list',
       commands: ['volume show'],
       examples: ['where is the data of {volume}'],
-      nouns: [`data, ${COPIES}`],
+      nouns: [`data, storage, ${COPIES}`],
       also: ABOUT_VOLUMES,
       slots: { volume },
       input: ({ volume }) => ({ volume }),
