@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
+import { blindSentences, verdictOf } from '#test/kit/blind-sentences.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpus, corpusLexicon } from '#test/kit/sentences.ts';
 import { parseCommandLine } from './do-command-line.ts';
@@ -33,6 +34,13 @@ test('sentences reach their methods with valid input', async () => {
     const isValid = command !== undefined || (methods[step?.method]?.input.safeParse(step.input).success ?? true);
     if (kind !== expected || !isValid || !words.every((word) => text.includes(word))) wrong.push(`${said} => ${kind} ${text}`);
   }
+  expect(wrong).toEqual([]);
+});
+
+test('no sentence of the blind sets gets a wrong plan', async () => {
+  const wrong = [];
+  for (const one of [1, 2, 3, 4].flatMap((set) => blindSentences(`typed-${set}`)))
+    if (!/^(right|declined)$/.test(verdictOf(one, await readOnNamedMesh(one.sentence)))) wrong.push(one.sentence);
   expect(wrong).toEqual([]);
 });
 
