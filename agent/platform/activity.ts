@@ -39,13 +39,18 @@ export class Activity {
   }
 
   /** Runs a request's handler, and records a refusal if it fails for lack of a right. */
-  async watch<Result>(from: string, details: ActivityDetails, handle: () => Promise<Result> | Result): Promise<Result> {
+  watch<Result>(from: string, details: ActivityDetails, handle: () => Promise<Result> | Result): Promise<Result> | Result {
     try {
-      return await handle();
+      const result = handle();
+      return result instanceof Promise ? result.catch((error: unknown) => this.#rethrow(from, details, error)) : result;
     } catch (error) {
-      if (isFault(error) && error.exit === EXIT.notPermitted) this.record(from, 'refusals', details);
-      throw error;
+      return this.#rethrow(from, details, error);
     }
+  }
+
+  #rethrow(from: string, details: ActivityDetails, error: unknown): never {
+    if (isFault(error) && error.exit === EXIT.notPermitted) this.record(from, 'refusals', details);
+    throw error;
   }
 
   /** Returns the unsubscribe function. */

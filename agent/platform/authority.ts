@@ -36,12 +36,16 @@ export interface Change {
 
 export class Authority {
   readonly #node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>;
-  readonly #members: Pick<Members, 'self' | 'list'>;
+  readonly #members: Pick<Members, 'self' | 'list' | 'get'>;
   readonly #clock: Pick<DriverClock, 'now'>;
   readonly #sessions = new Map<string, Session | null>();
   readonly #signatures = new Map<string, boolean>();
 
-  constructor(node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>, members: Pick<Members, 'self' | 'list'>, clock: Pick<DriverClock, 'now'>) {
+  constructor(
+    node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>,
+    members: Pick<Members, 'self' | 'list' | 'get'>,
+    clock: Pick<DriverClock, 'now'>,
+  ) {
     this.#node = node;
     this.#members = members;
     this.#clock = clock;
@@ -172,7 +176,7 @@ export class Authority {
   }
 
   #nameOf(node: string): string {
-    return this.#members.list().find(({ aid }) => aid === node)?.name ?? node;
+    return this.#members.get(node)?.name ?? node;
   }
 }
 

@@ -181,7 +181,8 @@ export type ApiHandlers = Handlers<Api, ApiContext>;
 /** A declared method together with the code that runs it. */
 export interface Route<Spec, Context> {
   readonly spec: Spec;
-  invoke(input: unknown, context: Context): Promise<unknown>;
+  /** Returns what the handler returns, which may be a promise. */
+  invoke(input: unknown, context: Context): unknown;
 }
 
 export type ApiRouter = (method: string) => Promise<Route<ApiMethodSpec, ApiContext> | undefined>;

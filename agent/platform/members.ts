@@ -11,6 +11,7 @@ interface Snapshot {
   readonly at: number;
   readonly self: NodeView;
   readonly all: readonly NodeView[];
+  readonly byAid: ReadonlyMap<string, NodeView>;
 }
 
 export class Members {
@@ -37,7 +38,13 @@ export class Members {
 
   /** By name, fingerprint or identity. Throws with a suggestion if there is none. */
   find(reference: string): NodeView {
-    return findMember(this.list(), reference);
+    const { all, byAid } = this.#current();
+    return byAid.get(reference) ?? findMember(all, reference);
+  }
+
+  /** Undefined for an identity that is no member. */
+  get(aid: string): NodeView | undefined {
+    return this.#current().byAid.get(aid);
   }
 
   /** Calls back when a member joins, leaves, or changes liveness or role. Returns the unsubscribe function. */
@@ -51,7 +58,8 @@ export class Members {
     const at = performance.now();
     if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
       const status = this.#node.status();
-      this.#snapshot = { at, self: status.self, all: membersOf(status) };
+      const all = membersOf(status);
+      this.#snapshot = { at, self: status.self, all, byAid: new Map(all.map((node) => [node.aid, node])) };
     }
     return this.#snapshot;
   }

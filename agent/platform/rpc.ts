@@ -2,10 +2,12 @@
  * Typed calls between members. All methods that need the same right share one mesh call, so the node checks the right before any
  * feature is loaded, and an error arrives with its code and next step.
  */
-import { randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { bytesMethod } from '#mesh/wire/rpc-method.ts';
 import type { Authority } from './authority.ts';
 import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from './contract.ts';
 import type { Members } from './members.ts';
@@ -15,7 +17,9 @@ import { validate } from './validate.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];
+const VERBS = { member: bytesMethod('rpc.member'), read: bytesMethod('rpc.read'), work: bytesMethod('rpc.work'), site: bytesMethod('rpc.site') };
 const CANCEL = 'rpc.cancel';
+const [ID_COUNT_START, ID_COUNT_END] = [100, 1_000];
 
 export interface RpcOptions {
   readonly timeoutMs?: number;
@@ -29,23 +33,49 @@ export interface RpcClient {
   call<Method extends keyof Rpc>(node: string, method: Method, input: InputOf<Rpc[Method]>, options?: RpcOptions): Promise<OutputOf<Rpc[Method]>>;
 }
 
-type RpcRouter = (method: string) => Promise<Route<RpcMethodSpec, RpcContext> | undefined>;
+type RpcRoute = Route<RpcMethodSpec, RpcContext>;
+type RpcRouter = (method: string) => Promise<RpcRoute | undefined>;
 type Envelope = readonly [id: string, method: string, input: unknown, timeoutMs: number, traceId: string, proof?: unknown];
+
+/** Creating an `AbortSignal` costs as much as the rest of a call, and most handlers never read it. */
+class ServedCall implements RpcContext {
+  readonly from: string;
+  readonly principal: Principal;
+  readonly traceId: string;
+  #controller: AbortController | undefined;
+
+  constructor(from: string, principal: Principal, traceId: string) {
+    this.from = from;
+    this.principal = principal;
+    this.traceId = traceId;
+  }
+
+  get signal(): AbortSignal {
+    return (this.#controller ??= new AbortController()).signal;
+  }
+
+  abort(): void {
+    (this.#controller ??= new AbortController()).abort();
+  }
+}
 
 export class PeerRpc {
   readonly #node: MeshNode;
   readonly #members: Members;
   readonly #authority: Authority;
   readonly #route: RpcRouter;
-  /** Calls being served, by caller and id. */
-  readonly #serving = new Map<string, AbortController>();
+  readonly #routes = new Map<string, RpcRoute>();
+  /** Calls whose handler has not finished, by caller and id. */
+  readonly #serving = new Map<string, ServedCall>();
+  #idPrefix = '';
+  #idCount = ID_COUNT_END;
 
   constructor(node: MeshNode, members: Members, authority: Authority, route: RpcRouter) {
     this.#node = node;
     this.#members = members;
     this.#authority = authority;
     this.#route = route;
-    for (const access of ACCESS_LEVELS) node.handle(`rpc.${access}`, (body, from) => this.#serve(access, body, from), access);
+    for (const access of ACCESS_LEVELS) node.serve(VERBS[access], (body, from) => this.#serve(access, body, from), access);
     node.handle(CANCEL, (body, from) => this.#cancel(body, from), 'member');
   }
 
@@ -60,55 +90,74 @@ export class PeerRpc {
     input: InputOf<Rpc[Method]>,
     options: RpcOptions = {},
   ): Promise<OutputOf<Rpc[Method]>> {
-    const id = randomUUID().slice(-12);
+    const id = this.#nextId();
     const { timeoutMs = TIMEOUT_MS_DEFAULT, signal, traceId = id } = options;
-    const { spec } = await this.#find(method);
+    const { spec } = this.#routes.get(method) ?? (await this.#find(method));
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
     const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope);
-    const reply = await new Promise<Uint8Array>((resolve, reject) => {
-      const cancel = (): void => {
-        reject(interrupted());
-        if (self) this.#cancel(pack(id), aid);
-        // If the cancellation is lost, the deadline stops the handler.
-        else this.#node.request(aid, CANCEL, pack(id), TIMEOUT_MS_DEFAULT).catch(() => undefined);
-      };
-      signal?.addEventListener('abort', cancel, { once: true });
-      const sent = self ? this.#serve(spec.access, body, aid, principal) : this.#node.request(aid, `rpc.${spec.access}`, body, timeoutMs);
-      void sent.then(resolve, reject).finally(() => signal?.removeEventListener('abort', cancel));
-    });
-    const outcome = unpack(reply);
+    // A handler on this node must not run inside its caller's stack.
+    const sent = self ? Promise.resolve().then(() => this.#serve(spec.access, body, aid, principal)) : this.#node.ask(aid, VERBS[spec.access], body, timeoutMs);
+    const outcome = unpack(await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })));
     if (!Array.isArray(outcome)) throw new Fault('RN-AGENT-009', `${name} sent a malformed response`);
     if (outcome[0] !== null) throw faultFromReport(outcome[0]);
     return validate(spec.output, outcome[1]) as OutputOf<Rpc[Method]>;
   }
 
-  /** `own` is the principal of a call that this node makes to itself. */
-  async #serve(access: Access, body: Uint8Array, from: string, own?: Principal): Promise<Uint8Array> {
-    const [id, method, input, timeoutMs, traceId, proof] = this.#open(body, from);
-    const principal = own ?? this.#authority.ofPeer(from, proof);
-    const controller = new AbortController();
-    const run = async (): Promise<unknown> => {
-      const route = await this.#find(method, from);
-      if (route.spec.access !== access) throw new Fault('RN-AGENT-008', `this request needs ${route.spec.access} access`);
-      return route.invoke(validate(route.spec.input, input), { from, principal, traceId, signal: controller.signal });
-    };
-    let timer: NodeJS.Timeout | undefined;
-    const deadline = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => {
-        reject(new Fault('RN-AGENT-002', `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`));
-        controller.abort();
-      }, timeoutMs).unref();
+  /** Twelve characters, unique across nodes because the id is also the default trace id. */
+  #nextId(): string {
+    if (this.#idCount === ID_COUNT_END) [this.#idPrefix, this.#idCount] = [randomBytes(5).toString('hex').slice(1), ID_COUNT_START];
+    return this.#idPrefix + String(this.#idCount++);
+  }
+
+  #unlessAborted(sent: Promise<Uint8Array>, signal: AbortSignal, id: string, { aid, self }: Pick<NodeView, 'aid' | 'self'>): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      const cancel = (): void => {
+        reject(interrupted());
+        if (self) queueMicrotask(() => void this.#cancel(pack(id), aid));
+        // If the cancellation is lost, the deadline stops the handler.
+        else this.#node.request(aid, CANCEL, pack(id), TIMEOUT_MS_DEFAULT).catch(() => undefined);
+      };
+      signal.addEventListener('abort', cancel, { once: true });
+      void sent.then(resolve, reject).finally(() => signal.removeEventListener('abort', cancel));
     });
-    this.#serving.set(`${from} ${id}`, controller);
+  }
+
+  /** Answers in the same turn if the handler does. `own` is the principal of a call that this node makes to itself. */
+  #serve(access: Access, body: Uint8Array, from: string, own?: Principal): Promise<Uint8Array> | Uint8Array {
+    const [id, method, input, timeoutMs, traceId, proof] = this.#open(body, from);
+    const call = new ServedCall(from, own ?? this.#authority.ofPeer(from, proof), traceId);
+    const known = this.#routes.get(method);
     try {
-      return pack([null, await Promise.race([run(), deadline])]);
+      const result = known === undefined ? this.#find(method, from).then((route) => invoke(route, access, input, call)) : invoke(known, access, input, call);
+      return result instanceof Promise ? this.#await(result, call, id, timeoutMs) : pack([null, result]);
     } catch (error) {
       return pack([errorReport(error)]);
-    } finally {
-      clearTimeout(timer);
-      this.#serving.delete(`${from} ${id}`);
     }
+  }
+
+  #await(result: Promise<unknown>, call: ServedCall, id: string, timeoutMs: number): Promise<Uint8Array> {
+    const key = `${call.from} ${id}`;
+    this.#serving.set(key, call);
+    return new Promise((resolve) => {
+      const answer = (outcome: readonly unknown[]): void => {
+        clearTimeout(timer);
+        this.#serving.delete(key);
+        try {
+          resolve(pack(outcome));
+        } catch (error) {
+          resolve(pack([errorReport(error)]));
+        }
+      };
+      const timer = setTimeout(() => {
+        answer([errorReport(new Fault('RN-AGENT-002', `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`))]);
+        call.abort();
+      }, timeoutMs).unref();
+      result.then(
+        (value) => answer([null, value]),
+        (error: unknown) => answer([errorReport(error)]),
+      );
+    });
   }
 
   #open(body: Uint8Array, from: string): Envelope {
@@ -127,14 +176,22 @@ export class PeerRpc {
     return new Uint8Array(0);
   }
 
-  async #find(method: string, from?: string): Promise<Route<RpcMethodSpec, RpcContext>> {
+  async #find(method: string, from?: string): Promise<RpcRoute> {
     const route = await this.#route(method);
-    if (route !== undefined) return route;
+    if (route !== undefined) {
+      this.#routes.set(method, route);
+      return route;
+    }
     if (from !== undefined) this.#node.monitor?.countInvalid(from, method);
     throw new Fault('RN-AGENT-008', `the agent on ${this.#members.self().name} does not support this request`, {
       next: 'Upgrade it with `robonet update --everywhere`.',
     });
   }
+}
+
+function invoke(route: RpcRoute, access: Access, input: unknown, call: RpcContext): unknown {
+  if (route.spec.access !== access) throw new Fault('RN-AGENT-008', `this request needs ${route.spec.access} access`);
+  return route.invoke(validate(route.spec.input, input), call);
 }
 
 function isEnvelope(value: unknown): value is Envelope {

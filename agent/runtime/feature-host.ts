@@ -43,6 +43,8 @@ export class FeatureHost {
   readonly #workloads: WorkloadRegistry;
   readonly #starting = new Map<Feature, Promise<AnyService>>();
   readonly #running = new Map<Feature, AnyService>();
+  /** Running services whose start has finished. */
+  readonly #started = new Map<Feature, AnyService>();
   readonly #attempts = new Map<Feature, AbortController>();
   readonly #failures: StartFailures;
   readonly #cleanUps: Stop[] = [];
@@ -147,16 +149,20 @@ export class FeatureHost {
     const declared = await findDeclaration(this.#environment.features, section, method);
     if (declared === undefined) return undefined;
     const { activity } = declared.spec as Pick<RpcMethodSpec, 'activity'>;
+    const handle = (service: AnyService, input: unknown, context: unknown): unknown => {
+      const handler = service[section]?.[method];
+      assert(handler !== undefined, 'every declared method has a handler');
+      if (activity === undefined) return handler(input as never, context as never);
+      const { from, principal } = context as RpcContext;
+      const details = accountedTo(principal);
+      this.#activity.record(from, activity, details);
+      return this.#activity.watch(from, details, () => handler(input as never, context as never));
+    };
     return {
       spec: declared.spec,
-      invoke: async (input, context) => {
-        const handler = (await this.#service(declared.feature))[section]?.[method];
-        assert(handler !== undefined, 'every declared method has a handler');
-        if (activity === undefined) return handler(input as never, context as never);
-        const { from, principal } = context as RpcContext;
-        const details = accountedTo(principal);
-        this.#activity.record(from, activity, details);
-        return this.#activity.watch(from, details, () => handler(input as never, context as never));
+      invoke: (input, context) => {
+        const started = section === 'rpc' ? this.#started.get(declared.feature) : undefined;
+        return started === undefined ? this.#service(declared.feature).then((service) => handle(service, input, context)) : handle(started, input, context);
       },
     };
   }
@@ -238,6 +244,7 @@ export class FeatureHost {
       this.#running.set(feature, service);
       if (this.#isReady) await service.ready?.();
       this.#failures.clear(feature.name);
+      this.#started.set(feature, service);
       return service;
     } catch (error) {
       await this.#abandon(feature, error);
@@ -251,6 +258,7 @@ export class FeatureHost {
   async #abandon(feature: Feature, error: unknown): Promise<void> {
     const service = this.#running.get(feature);
     this.#running.delete(feature);
+    this.#started.delete(feature);
     this.#attempts.get(feature)?.abort();
     try {
       await service?.stop?.();

@@ -1,60 +1,75 @@
 /**
- * Two members of a mesh over one real link: Noise, batched frames, link chain, checkpoints, strict scanning. The body is a
- * known shape encoded by position. The client is a member that has just joined, with default settings.
+ * Two agents over one real link, calling through `platform.rpc` as features do: validated input and output, principal, deadline, Noise and
+ * link chain. The client is a member that has just joined, with default settings.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as z from 'zod';
+import { hardware } from '#agent/features/hardware/feature.ts';
+import { sentinel } from '#agent/features/sentinel/feature.ts';
+import { settingsSchema } from '#agent/platform/config/settings.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import type { Feature } from '#agent/platform/feature.ts';
 import { LONG_RUN_FLAGS } from '#agent/runtime/engine-settings.ts';
+import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { assert } from '#core/errors/assert.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
-import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { ENGINE_FLAGS } from '#scripts/executable/engine-flags.ts';
+import type { Payload } from '../payload.ts';
 import type { WireSystem } from '../system.ts';
-import { payloadShape } from './payload-shape.ts';
 
-const ECHO = new RpcMethod('bench.echo', payloadShape, payloadShape);
-const TIMEOUT_MS = 30_000;
-const unbound: HardwareBinding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() };
+const payload = z.strictObject({
+  id: z.int(),
+  node: z.string(),
+  celsius: z.number(),
+  flags: z.array(z.int()),
+  text: z.string(),
+  readings: z.array(z.strictObject({ at: z.int(), sensor: z.string(), celsius: z.number(), ok: z.boolean() })),
+});
+const contract: Contract = { rpc: { 'bench.echo': { summary: 'Returns its input.', access: 'read', input: payload, output: payload } } };
+const bench: Feature = {
+  name: 'bench',
+  requires: [],
+  contract: () => Promise.resolve({ contract }),
+  service: () => Promise.resolve({ start: () => ({ rpc: { 'bench.echo': (input: Payload): Payload => input } }) }),
+};
 
 export const robonet: WireSystem = {
   name: 'roboNet',
   security: 'authenticated, encrypted, hash-chained',
   engineFlags: [...ENGINE_FLAGS, ...LONG_RUN_FLAGS],
   async serve() {
-    const { node, remove } = await startNode('server');
+    const { node, close } = await start('server');
     await node.found({ name: 'bench', admission: 'token', trustProfile: 'home' });
-    node.serve(ECHO, (payload) => payload, 'read');
     const { token } = await node.invite({ role: 'member', uses: 4, expiresInMs: 600_000, label: null });
-    return {
-      address: { token, port: node.port },
-      async close() {
-        await node.stop();
-        remove();
-      },
-    };
+    return { address: { token, port: node.port }, close };
   },
-  async connect(address) {
+  async connect(address, inFlight) {
     const { token, port } = address as { token: string; port: number };
-    const { node, remove } = await startNode('client');
+    const { node, host, close } = await start(`client-${String(inFlight)}`);
     await node.join({ mode: 'token', token, peers: [`127.0.0.1:${String(port)}`] });
-    const server = node.status().nodes.find((candidate) => !candidate.self);
+    const server = node.status().nodes.find(({ name }) => name === 'server');
     assert(server !== undefined, 'the founder is a member');
-    return {
-      call: (payload) => node.ask(server.aid, ECHO, payload, TIMEOUT_MS),
-      async close() {
-        await node.stop();
-        remove();
-      },
-    };
+    const { rpc } = host.platformFor(bench);
+    // The benchmark's method is in no feature's types.
+    const call = rpc.call.bind(rpc) as (node: string, method: string, input: Payload) => Promise<Payload>;
+    return { call: (input) => call(server.aid, 'bench.echo', input), close };
   },
 };
 
-async function startNode(name: string): Promise<{ node: MeshNode; remove: () => void }> {
-  const stateDirectory = mkdtempSync(join(tmpdir(), 'robonet-bench-'));
-  const node = createMeshNode({ stateDirectory, binding: unbound, name, port: 0, listenHosts: ['127.0.0.1'] });
-  await node.start();
-  return { node, remove: () => rmSync(stateDirectory, { recursive: true, force: true }) };
+async function start(name: string): Promise<Agent & { readonly close: () => Promise<void> }> {
+  const folder = mkdtempSync(join(tmpdir(), 'robonet-bench-'));
+  const agent = await startAgent({
+    features: [hardware, sentinel, bench],
+    settings: { ...settingsSchema.parse({}), discovery: false, name, source: null },
+    stateDirectory: join(folder, 'state'),
+    runDirectory: folder,
+    createNode: (options) => createMeshNode({ ...options, port: 0, listenHosts: ['127.0.0.1'] }),
+    log: () => undefined,
+    fatal: (error) => {
+      throw error;
+    },
+  });
+  return { ...agent, close: () => agent.stop().finally(() => rmSync(folder, { recursive: true, force: true })) };
 }
