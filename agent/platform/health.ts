@@ -16,6 +16,8 @@ export interface Problem {
   readonly next: string;
   /** `mesh`: it concerns the whole mesh, so it is listed once and without a node, however many nodes report it. */
   readonly scope?: 'mesh' | undefined;
+  /** It follows from this node's wall clock, as an overdue backup does. The list leaves it out if that clock is wrong. */
+  readonly trustsClock?: boolean | undefined;
   /** Tells apart problems with one code on one node, such as a service's name. A new subject is sent as news of the alert. */
   readonly subject?: string | undefined;
 }

@@ -57,6 +57,7 @@ test('a sole voter acknowledges nothing, can be read and restarted, and resumes 
     await expect(put(attic, 'never')).rejects.toThrow('EROFS');
     expect((await attic.robonet(['status'])).out).toContain('read-only or failing');
   }
+  await eventually(async () => expect((await shed.robonet(['status'])).out).toContain('attic is offline: its state disk is read-only or failing'));
   broken.clear();
   await eventually(() => put(shed, 'd'));
   expect(await keysOf(attic)).toEqual(['a', 'b', 'c', 'd']);

@@ -6,6 +6,7 @@ import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import { NeighbourTable } from './neighbour-table.ts';
 import type { OperatorGateway } from './operator/gateway.ts';
 import { hasPreface, PREFACE } from './operator/protocol.ts';
+import { giveReason, type OfflineReason, type PortAnswer, probePort, SILENT_CLIENT_MS } from './port-probe.ts';
 
 /**
  * Accepted connections are numbered upwards from 1; dials bring the swarm's own, negative numbers.
@@ -14,6 +15,7 @@ import { hasPreface, PREFACE } from './operator/protocol.ts';
 export class ConnectionPool {
   /** Takes over the connections of operators' clients. */
   operators: OperatorGateway | undefined;
+  offlineReason: () => OfflineReason | undefined = () => undefined;
   readonly #transport: Transport;
   readonly #input: (input: SwarmInput) => void;
   readonly #connections = new Map<number, Connection>();
@@ -77,6 +79,10 @@ export class ConnectionPool {
       const timer = setTimeout(finish, LIMITS.dialMsMax);
       const dialling = this.#transport.dial(address, { connected: finish, failed: () => finish() });
     });
+  }
+
+  probePort(address: Address): Promise<PortAnswer> {
+    return probePort(this.#transport, address);
   }
 
   /** Write; what the transport could not take yet is reported to the swarm. */
@@ -169,6 +175,8 @@ export class ConnectionPool {
     const release = (): void => {
       if (this.#connections.delete(id)) this.#input({ kind: 'released', connection: id });
     };
+    const reason = isFirst ? this.offlineReason() : undefined;
+    if (reason !== undefined) setTimeout(() => isFirst && giveReason(connection, reason), SILENT_CLIENT_MS).unref();
     connection.listen({
       bytes: (chunk) => {
         if (isFirst && hasPreface(chunk)) operator = this.operators?.accept(connection, release);

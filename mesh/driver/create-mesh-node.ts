@@ -8,6 +8,7 @@ import { type IdentityDocument, identityDocument, type IdentityParts } from '#me
 import type { NextKeyPlace } from '#mesh/hcth/identity-file.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
+import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { Command, SelfFacts, SwarmInput } from '#mesh/node/state/step.ts';
 import type { EventRecord, FoundOptions, JoinOptions, StatusView } from '#mesh/node/state/views.ts';
@@ -28,6 +29,7 @@ import type { MeshNodeOptions } from './mesh-node-options.ts';
 import type { AddressHint, MeshNode, RotationOrder } from './mesh-node.ts';
 import { NodeLifecycle } from './node-lifecycle.ts';
 import { OperatorGateway, type OperatorHandler } from './operator/gateway.ts';
+import type { PortAnswer } from './port-probe.ts';
 
 /** A node that has not been started. */
 export function createMeshNode(options: MeshNodeOptions): MeshNode {
@@ -128,6 +130,11 @@ class RunningNode extends MeshCommands implements MeshNode {
   async canDial(aid: string, port: number): Promise<boolean> {
     const host = this.linkedHost(aid);
     return host !== null && this.#loop.pool.probe({ host, port });
+  }
+
+  async probePort(text: string): Promise<PortAnswer> {
+    const address = parseAddress(text, this.port);
+    return address === undefined ? 'unreachable' : this.#loop.pool.probePort(address);
   }
 
   networkChanged(): void {

@@ -69,6 +69,7 @@ export class EffectLoop {
     this.#events = events;
     this.#host = host;
     this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
+    this.pool.offlineReason = () => this.offline && (this.offline.code === 'RN-MESH-106' ? 'disk-full' : 'disk-read-only');
     this.alarm = new Alarm(this.#env.clock, {
       wakeAt: () => (this.#host.isRunning() && this.offline === undefined ? this.swarm?.wakeAt : undefined),
       stalled: (lagMs) => this.input({ kind: 'stalled', lagMs }),

@@ -37,6 +37,7 @@ import type { Credentials } from './credentials.ts';
 import type { Federation } from './federation.ts';
 import type { NextKeyWhere } from './identity-keeper.ts';
 import type { OperatorHandler } from './operator/gateway.ts';
+import type { PortAnswer } from './port-probe.ts';
 import type { Streams } from './streams/streams.ts';
 import type { Topics } from './streams/topics.ts';
 import type { NodeStore } from './store/node-store.ts';
@@ -191,6 +192,8 @@ export interface MeshNode {
   listenOn(port: number): Promise<void>;
   /** Whether a linked member accepts a new connection on this port. */
   canDial(aid: string, port: number): Promise<boolean>;
+  /** What answers at an offline member's `HOST:PORT`. */
+  probePort(address: string): Promise<PortAnswer>;
   /** Round trip through the authenticated link; used by `doctor` and the benchmarks. */
   ping(aidOrName: string): Promise<{ rttMs: number }>;
   /**

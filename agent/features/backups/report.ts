@@ -40,6 +40,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     return {
       ...base,
       code: 'BACKUP_OVERDUE',
+      trustsClock: true,
       text: `${what} is overdue (${last})`,
       next: `Check that ${host} is on and its clock is right, then run \`${command}\`.`,
     };

@@ -8,9 +8,10 @@ import { pairFindings, unreachedOf } from './doctor/pairs.ts';
 import { HealthChecks } from './health-checks.ts';
 import { ownProblems } from './health/problems.ts';
 import { fitted, type HealthReport } from './health/report.ts';
+import { OfflinePorts } from './offline-ports.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, SANDBOX } from './self-report.ts';
-import { locateProblems, verdictOf } from './health/verdict.ts';
+import { locateProblems, type Ports, verdictOf } from './health/verdict.ts';
 
 /** Answers this recent serve several views at once. */
 const FRESH_MS = SECOND;
@@ -46,7 +47,8 @@ export function start(platform: Platform): Service<'status'> {
     };
   };
   const checks: HealthChecks = new HealthChecks(platform, ownReport);
-  const answer = (maxAgeMs: number): StatusAnswer => {
+  const offlinePorts = new OfflinePorts(platform);
+  const answer = (maxAgeMs: number, ports?: Ports): StatusAnswer => {
     const status = node.status();
     return {
       ...status,
@@ -64,12 +66,12 @@ export function start(platform: Platform): Service<'status'> {
         rssBytes: process.memoryUsage.rss(),
       },
       pending: status.state === 'member' ? (discovery?.pendingBoards(status.requests) ?? []) : [],
-      ...verdictOf(status, checks.current(maxAgeMs), Date.now()),
+      ...verdictOf(status, checks.current(maxAgeMs), Date.now(), ports),
     };
   };
   const checkedAnswer = async (): Promise<StatusAnswer> => {
-    await checks.refresh(() => FRESH_MS);
-    return answer(Infinity);
+    const [ports] = await Promise.all([offlinePorts.read(), checks.refresh(() => FRESH_MS)]);
+    return answer(Infinity, ports);
   };
   return {
     provides: {

@@ -170,6 +170,11 @@ describe('the mesh-wide list', () => {
     const unset = { ...other, conditions: [{ kind: 'clock-unsynchronised', severity: 'notice', text: '', until: null }] };
     expect(clocks([now, now + 20 * DAY], [node, unset])).toEqual(['critical b: the clock is 20 d ahead of the other nodes', 'notice b: ']);
   });
+  it('does not believe a node with a wrong clock that a backup is overdue', () => {
+    const problems = [{ ...failing, code: 'OVERDUE', scope: 'mesh', trustsClock: true }];
+    const codesAt = (wall) => verdict([reportOf(problems, wall), reportOf([], now), reportOf([], now)]).problems.map(({ code }) => code);
+    expect([codesAt(now), codesAt(now + 40 * DAY)]).toEqual([['OVERDUE'], ['CLOCK_WRONG']]);
+  });
   it('keeps the worst problems in a small frame, and counts the others', () => {
     const { problems, omitted } = fitted(reportOf([...Array(100).fill({ ...failing, severity: 'notice' }), failing]).report, 1000);
     expect([problems[0].severity, problems.length + omitted, omitted > 0]).toEqual(['critical', 101, true]);

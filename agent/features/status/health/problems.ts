@@ -2,6 +2,7 @@
 import type { Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
+import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import type { DrainStage, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
@@ -127,30 +128,11 @@ function quorumProblems(status: StatusView): readonly Problem[] {
 }
 
 /** Each text names the node. A machine that sleeps is expected to come and go. */
-export function memberProblems(node: NodeView, now: Millis): readonly Problem[] {
+export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = 'unreachable'): readonly Problem[] {
   const problems: Problem[] = [];
   const drain = node.capabilities?.drain;
   if (drain !== undefined) problems.push(drainProblem(node, drain));
-  else if (!node.self && node.liveness === 'stopped' && !isAsleep(node))
-    problems.push(
-      problem(
-        'NODE_DOWN',
-        'warning',
-        `${node.name} is offline: its agent was stopped`,
-        `Power it on, or run \`sudo robonet agent start\` on it. If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
-      ),
-    );
-  else if (!node.self && node.liveness === 'down' && !isAsleep(node)) {
-    const since = node.lastSeen === null ? 'not seen since this node started' : `last seen ${formatRelative(node.lastSeen, now)}`;
-    problems.push(
-      problem(
-        'NODE_DOWN',
-        'warning',
-        `${node.name} is offline, ${since}`,
-        `Check its power and network. If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
-      ),
-    );
-  }
+  else if (!node.self && (node.liveness === 'stopped' || node.liveness === 'down') && !isAsleep(node)) problems.push(offlineProblem(node, now, port));
   if (!node.self && node.contest?.believed === false)
     problems.push(
       problem(
@@ -209,6 +191,20 @@ export function memberProblems(node: NodeView, now: Millis): readonly Problem[] 
     );
   }
   return problems;
+}
+
+function offlineProblem({ name, liveness, lastSeen }: NodeView, now: Millis, port: PortAnswer): Problem {
+  const down = (text: string, next: string): Problem =>
+    problem('NODE_DOWN', 'warning', `${name} is offline${text}`, `${next} If it is permanently gone, run \`robonet node forget ${name}\`.`);
+  if (port === 'disk-full') return down(': its state disk is full', 'Free space on it; it then resumes by itself.');
+  if (port === 'disk-read-only')
+    return down(': its state disk is read-only or failing', 'Look for disk errors there with `dmesg`, and reboot it to repair the disk.');
+  if (liveness === 'stopped') return down(': its agent was stopped', 'Power it on, or run `sudo robonet agent start` on it.');
+  const since = lastSeen === null ? ', not seen since this node started' : `, last seen ${formatRelative(lastSeen, now)}`;
+  if (port === 'closed')
+    return down(`${since}: its address answers, but no agent runs there`, 'Run `sudo robonet agent start` on it, which shows why it stopped.');
+  if (port === 'open') return down(`${since}: its port is open, but its agent does not answer`, 'Run `sudo systemctl restart robonet` on it.');
+  return down(since, 'Check its power and network.');
 }
 
 function drainProblem(node: NodeView, stage: DrainStage): Problem {

@@ -11,6 +11,7 @@ const problem = z.object({
   text: z.string().max(TEXT_MAX),
   next: z.string().max(TEXT_MAX),
   scope: z.literal('mesh').optional().catch(undefined),
+  trustsClock: z.boolean().optional(),
   subject: z.string().max(TEXT_MAX).optional(),
 });
 
@@ -38,8 +39,8 @@ export const worstFirst = (a: Pick<Problem, 'severity'>, b: Pick<Problem, 'sever
 export function fitted(report: HealthReport, bytesMax: number): z.input<typeof healthReport> {
   const problems: Problem[] = [];
   let left = bytesMax;
-  for (const { code, severity, text, next, scope, subject } of report.problems.toSorted(worstFirst)) {
-    const cut = { code, severity, text: text.slice(0, TEXT_MAX), next: next.slice(0, TEXT_MAX), scope, subject: subject?.slice(0, TEXT_MAX) };
+  for (const { code, severity, text, next, scope, trustsClock, subject } of report.problems.toSorted(worstFirst)) {
+    const cut = { code, severity, text: text.slice(0, TEXT_MAX), next: next.slice(0, TEXT_MAX), scope, trustsClock, subject: subject?.slice(0, TEXT_MAX) };
     left -= Buffer.byteLength(JSON.stringify(cut));
     if (left < 0) break;
     problems.push(cut);

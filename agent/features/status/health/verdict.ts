@@ -1,6 +1,7 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
 import type { Problem } from '#agent/platform/health.ts';
 import type { Millis } from '#core/time/time.ts';
+import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { clockProblems } from './clocks.ts';
 import { isAsleep, isGone, memberProblems, meshProblems } from './problems.ts';
@@ -38,35 +39,40 @@ export interface Verdict {
   readonly unchecked: readonly Unchecked[];
 }
 
+/** What the ports of offline members answered, by identity. */
+export type Ports = ReadonlyMap<string, PortAnswer>;
+
 /** `checks` is by identity, and includes this node. */
-export function locateProblems(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis): readonly Located[] {
+export function locateProblems(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis, ports?: Ports): readonly Located[] {
   const members = membersIn(status);
   const reports = members.flatMap((node) => {
     const check = checks.get(node.aid);
     return check !== undefined && 'report' in check && !isGone(node) ? [{ node, ...check.report }] : [];
   });
+  const clocks = clockProblems(reports.flatMap(({ node, wall }) => (wall === null ? [] : [{ node, wall }])));
+  const misdated = new Set(clocks.length < reports.length ? clocks.map(([node]) => node) : []);
   // Nodes word a mesh-wide problem by their own view, so each code is taken from the first node that reports it.
   const reporters = new Map<string, NodeView>();
   const reported = reports.flatMap(({ node, problems, omitted }) =>
     [...problems, ...(omitted === 0 ? [] : [omission(omitted)])].flatMap((problem): Located[] => {
+      if (problem.trustsClock === true && misdated.has(node)) return [];
       if (problem.scope !== 'mesh') return [{ node, problem }];
       if (!reporters.has(problem.code)) reporters.set(problem.code, node);
       return reporters.get(problem.code) === node ? [{ node: null, problem }] : [];
     }),
   );
-  const clocks = clockProblems(reports.flatMap(({ node, wall }) => (wall === null ? [] : [{ node, wall }])));
   return [
     ...meshProblems(status).map((problem) => ({ node: null, problem })),
-    ...members.flatMap((node) => memberProblems(node, now).map((problem) => ({ node, problem, isNamed: true as const }))),
+    ...members.flatMap((node) => memberProblems(node, now, ports?.get(node.aid)).map((problem) => ({ node, problem, isNamed: true as const }))),
     ...reported,
     ...clocks.map(([node, problem]) => ({ node, problem })),
     ...members.flatMap((node) => unknownHealth(node, checks.get(node.aid)).map((problem) => ({ node, problem }))),
   ].sort((a, b) => worstFirst(a.problem, b.problem));
 }
 
-export function verdictOf(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis): Verdict {
+export function verdictOf(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis, ports?: Ports): Verdict {
   const members = membersIn(status);
-  const alike = Map.groupBy(locateProblems(status, checks, now), ({ problem: { code, severity, text } }) => `${code} ${severity} ${text}`);
+  const alike = Map.groupBy(locateProblems(status, checks, now, ports), ({ problem: { code, severity, text } }) => `${code} ${severity} ${text}`);
   const problems = [...alike.values()].flatMap(([first, ...others]): ListedProblem[] => {
     if (first === undefined) return [];
     const { code, severity, text, next } = first.problem;
