@@ -37,6 +37,8 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     const { name, version, etag } = entry;
     const stored = await client.call('objects.stat', { name }, options);
     if (invocation.flag('missing') && stored !== null && stored.copies > 0 && stored.version >= version) return undefined;
+    if (invocation.flag('missing') && stored !== null && stored.version > version)
+      throw new Fault(errors['RN-OBJECT-008'], 'it has a newer version on nodes that are offline; start them, or restore it by name without --missing');
     if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
       throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
     if (isStored(entry, stored) || isDryRun) {
