@@ -169,8 +169,14 @@ test('a quarantined writer is told so', async () => {
 });
 
 test('removing a holder rotates the key for new data, and the recovery key then covers both', async () => {
+  // The mesh makes b and c voters by itself. While it has promoted only c, stopping c would take the quorum.
+  await eventually(() => expect(mesh.agents.map(({ node }) => node.status().mesh.voters)).toEqual([3, 3, 3]));
   await c.stop();
-  expect(await a.robonet(['node', 'forget', 'c'])).toMatchObject({ code: 0 });
+  // If c was leading, the command says to try again until another voter is elected.
+  await eventually(async () => {
+    const { code, err } = await a.robonet(['node', 'forget', 'c']);
+    expect(code, err).toBe(0);
+  });
   await eventually(async () =>
     expect(await Promise.all([a, b].map(({ client }) => client.call('objects.data-keys', {})))).toMatchObject([{ length: 1 }, { length: 1 }]),
   );
