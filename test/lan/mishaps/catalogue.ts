@@ -10,7 +10,7 @@ import { waitFor } from '../lab/wait-for.ts';
 import { setClock } from '../stage/clocks.ts';
 import { statusOf } from '../stage/documents.ts';
 import { agentPid } from '../stage/mesh.ts';
-import { type Mesh, STATE, USB_DISK, attempt, sh } from './mesh.ts';
+import { type Mesh, STATE, USB_DISK, attempt, robonet, sh } from './mesh.ts';
 
 export interface Occurrence {
   readonly text: string;
@@ -144,9 +144,14 @@ export const MISHAPS: readonly Mishap[] = [
   {
     name: 'kv quota filled',
     strike: async (_victim, { laptop }) => {
-      const fill = 'for size in 65000 4000 200 1; do while head -c $size /dev/zero | robonet kv put filler/$((++n)) >/dev/null; do :; done; done';
-      await sh(laptop, fill, 600_000);
-      const end = () => waitFor('deleting works', { withinMs: 120_000, everyMs: 2_000 }, () => sh(laptop, 'robonet kv delete filler/ --prefix'));
+      let count = 0;
+      const put = (size: number) =>
+        robonet(laptop, ['kv', 'put', `filler/${(count += 1)}`, 'x'.repeat(size)]).then(
+          () => true,
+          () => false,
+        );
+      for (const size of [65_000, 4_000, 200, 1]) while (await put(size));
+      const end = () => waitFor('deleting works', { withinMs: 120_000, everyMs: 2_000 }, () => robonet(laptop, 'kv delete filler/ --prefix'));
       return { text: 'kv quota filled', end };
     },
   },

@@ -6,14 +6,16 @@ import { waitFor } from '../lab/wait-for.ts';
 import type { Problem } from '../stage/documents.ts';
 import { MISHAPS, type Mishap, type Occurrence, pick } from './catalogue.ts';
 import { FEATURE_USES, SECRET } from './features.ts';
-import { type Mesh, attempt, sh } from './mesh.ts';
+import { type Mesh, attempt } from './mesh.ts';
 
-const NOTICED_WITHIN_MS = 150_000;
+const NOTICED_WITHIN_MS = 100_000;
 const CURED_WITHIN_MS = 180_000;
-/** A command that hangs for this long during a mishap counts as not working. */
-const USE_TIMEOUT_MS = 25_000;
+const LOOK_EVERY_MS = 1_000;
 /** The owner follows a next step only when the problem has not gone by itself for this long. */
-const PATIENCE_MS = 20_000;
+const PATIENCE_MS = 8_000;
+const FOLLOW_AGAIN_MS = 40_000;
+/** Seeds follow each other so closely that a node is rightly called unstable, for a minute. That explains nothing, and only has to clear at the end. */
+const AFTERMATH = 'NODE_UNSTABLE';
 
 /** A command in a next step: between backquotes, or after a colon. */
 const COMMAND = /(?:`|: |^)(sudo )?((?:robonet|systemctl) [^`;,(]+)/g;
@@ -54,6 +56,14 @@ export class MishapRounds {
     await this.#followStatus();
   }
 
+  async expectNoProblemLeft(): Promise<void> {
+    await waitFor('status reports nothing', { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
+      const problems = await this.#problems(null);
+      if (problems.length > 0) throw new Error(problems.map(lineOf).join('\n'));
+      return true;
+    });
+  }
+
   /** Any pair, except one that destroys state on two nodes, which is beyond the redundancy of three voters. */
   async #strike(rng: Rng, seed: number): Promise<readonly Occurrence[]> {
     const order = (mishap: Mishap): number =>
@@ -90,7 +100,7 @@ export class MishapRounds {
       );
     }
     let failures = await this.#use(user, FEATURE_USES);
-    await waitFor(`status explains what fails on ${user.name}`, { withinMs: NOTICED_WITHIN_MS, everyMs: 3_000 }, async () => {
+    await waitFor(`status explains what fails on ${user.name}`, { withinMs: NOTICED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
       if (failures.size === 0 || (await this.#problems()).length > 0) return true;
       failures = await this.#use(
         user,
@@ -102,25 +112,23 @@ export class MishapRounds {
   }
 
   async #waitForProblem(what: string, matches: (problem: NodeProblem) => boolean): Promise<void> {
-    await waitFor(what, { withinMs: NOTICED_WITHIN_MS, everyMs: 3_000 }, async () => {
+    await waitFor(what, { withinMs: NOTICED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
       const problems = await this.#problems();
       if (!problems.some(matches)) throw new Error(problems.map(lineOf).join('\n') || 'no problems');
       return true;
     });
   }
 
-  /** Runs the commands that `status` prints, each once, until it reports no problem. */
+  /** Runs the commands that `status` prints, until it reports no problem. */
   async #followStatus(): Promise<void> {
-    const firstSeen = new Map<string, number>();
-    const followed = new Set<string>();
-    await waitFor('the next steps clear every problem', { withinMs: CURED_WITHIN_MS, everyMs: 3_000 }, async () => {
+    const dueAt = new Map<string, number>();
+    await waitFor('the next steps clear every problem', { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
       const problems = await this.#problems();
       for (const problem of problems) {
         const key = `${problem.node} ${problem.code} ${problem.next}`;
-        const since = firstSeen.get(key) ?? performance.now();
-        firstSeen.set(key, since);
-        if (followed.has(key) || performance.now() - since < PATIENCE_MS) continue;
-        followed.add(key);
+        if (!dueAt.has(key)) dueAt.set(key, performance.now() + PATIENCE_MS);
+        if (performance.now() < dueAt.get(key)!) continue;
+        dueAt.set(key, performance.now() + FOLLOW_AGAIN_MS);
         await this.#follow(problem);
       }
       if (problems.length > 0) throw new Error(problems.map(lineOf).join('\n'));
@@ -144,10 +152,11 @@ export class MishapRounds {
   async #expectWorking(hosts: readonly Host[]): Promise<void> {
     for (const host of hosts) {
       let pending = FEATURE_USES;
-      await waitFor(`every feature works on ${host.name}`, { withinMs: CURED_WITHIN_MS, everyMs: 3_000 }, async () => {
+      await waitFor(`every feature works on ${host.name}`, { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
         const failures = await this.#use(host, pending);
         pending = pending.filter(({ name }) => failures.has(name));
         if (failures.size === 0) return true;
+        this.#say(`  not yet on ${host.name}: ${[...failures].join('; ').replaceAll('\n', ' ').slice(0, 400)}`);
         await this.#followStatus();
         throw new Error([...failures].join('\n'));
       });
@@ -161,7 +170,7 @@ export class MishapRounds {
     const failures = new Map<string, string>();
     await Promise.all(
       features.map(({ name, use }) =>
-        use(host, tag, (script) => sh(host, script, USE_TIMEOUT_MS)).then(
+        use(host, tag).then(
           () => this.#acknowledged.get(name)!.push(tag),
           (error: unknown) => failures.set(name, messageOf(error)),
         ),
@@ -170,9 +179,9 @@ export class MishapRounds {
     return failures;
   }
 
-  async #problems(): Promise<readonly NodeProblem[]> {
+  async #problems(ignored: string | null = AFTERMATH): Promise<readonly NodeProblem[]> {
     return (await createClient(this.#mesh.laptop.path('/run/robonet/agent.sock')).call('status.checked', {})).problems.filter(
-      ({ severity }) => severity !== 'notice',
+      ({ severity, code }) => severity !== 'notice' && code !== ignored,
     );
   }
 }

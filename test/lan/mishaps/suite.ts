@@ -25,6 +25,7 @@ export function testMishaps(seeds: readonly number[]): void {
         await rounds.setUp();
       }
       await rounds.run(seed);
+      if (seed === seeds.at(-1)) await rounds.expectNoProblemLeft();
       await expectNobodyQuarantined({ lab });
       say(`seed ${seed}: clean`);
     } catch (error) {

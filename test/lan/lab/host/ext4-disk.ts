@@ -40,18 +40,18 @@ export class Ext4Disk {
   /** Takes every block that is left; how many bytes that were. */
   fillUp(): number {
     const file = openSync(join(this.#mountPoint, BALLAST), 'a');
-    const block = Buffer.alloc(BLOCK_BYTES, 0xff);
     let [bytes, confirmed] = [0, -1];
     try {
       // What was set aside for blocks on their way is free again when they are on the disk.
       while (bytes > confirmed) {
         fsyncSync(file);
         confirmed = bytes;
-        try {
-          for (;;) bytes += writeSync(file, block);
-        } catch (error) {
-          if (!(error instanceof Error && 'code' in error && error.code === 'ENOSPC')) throw error;
-        }
+        for (const piece of [Buffer.alloc(1_024 * BLOCK_BYTES, 0xff), Buffer.alloc(BLOCK_BYTES, 0xff)])
+          try {
+            for (;;) bytes += writeSync(file, piece);
+          } catch (error) {
+            if (!(error instanceof Error && 'code' in error && error.code === 'ENOSPC')) throw error;
+          }
       }
       return bytes;
     } finally {
