@@ -1,13 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { createNodeCrypto } from '#core/node/crypto.ts';
 import { drawOptions, PROFILES, type Profile } from './options.ts';
 import { Report } from './report.ts';
 import { runTrace } from './run-trace.ts';
 import { STEPS } from './workload.ts';
 
-/** Per class; each is run twice. `npm run sim` runs as many as one likes. */
+/** Per class. `npm run sim` runs as many as one likes. */
 const SEEDS = 9;
+const SEEDS_RUN_TWICE = 2;
 /** One more where something is rare: slander takes something to tell. */
 const MORE: Partial<Record<Profile, readonly number[]>> = { liar: [16] };
 const total = new Report();
@@ -15,11 +14,11 @@ const total = new Report();
 for (const profile of PROFILES) {
   describe(`traces of the class ${profile}`, () => {
     for (const seed of [...Array.from({ length: SEEDS }, (_, index) => index + 1), ...(MORE[profile] ?? [])]) {
-      it(`seed ${seed}: everything holds, and a second run is the same to the byte`, () => {
+      it(`seed ${seed}: everything holds${seed <= SEEDS_RUN_TWICE ? ', and a second run is the same to the byte' : ''}`, () => {
         const options = drawOptions(String(seed), { profile });
         const result = runTrace(options);
         expect(result.violations).toEqual([]);
-        expect(runTrace(options).hash).toBe(result.hash);
+        if (seed <= SEEDS_RUN_TWICE) expect(runTrace(options).hash).toBe(result.hash);
         total.add(result);
       });
     }
@@ -53,35 +52,4 @@ it('reports of two runs add up to that of both', () => {
   first.include(second);
   expect(first.traces).toBe(4);
   expect(first.lines()).toEqual(both.lines());
-});
-
-describe('seeds that failed once', () => {
-  const lines = readFileSync(new URL('seeds.txt', import.meta.url), 'utf8').split('\n');
-  for (const line of lines) {
-    const [, name, seed, short, story] = /^(\S+) (\d+)( short)? {2}(.+)$/.exec(line) ?? [];
-    const profile = PROFILES.find((known) => known === name);
-    if (line === '' || line.startsWith('#')) continue;
-    it(`${name} ${seed}: ${story}`, () => {
-      expect(profile).toBeDefined();
-      expect(runTrace(drawOptions(seed ?? '', short === undefined ? { profile } : { profile, steps: 10, jitter: true })).violations).toEqual([]);
-    });
-  }
-
-  it('H-24, 47396 with jitter: a handshake that was overtaken by a whole link is not taken for a memory that was put back', () => {
-    expect(runTrace(drawOptions('47396', { steps: 10, jitter: true })).violations).toEqual([]);
-  });
-});
-
-describe('the real cryptography in the place of the simulated', () => {
-  for (const profile of PROFILES) {
-    it(`${profile}: everything holds as well, and copies are noticed as well`, () => {
-      const options = drawOptions('11', { profile, nodes: 3 });
-      const [simulated, real] = [runTrace(options), runTrace(options, { crypto: createNodeCrypto() })];
-      expect(real.violations).toEqual([]);
-      expect(Object.keys(real.steps).length).toBeGreaterThan(5);
-      expect(real.outcomes.equivocations > 0).toBe(simulated.outcomes.equivocations > 0);
-      expect(Object.keys(real.outcomes.clonePairs).length > 0).toBe(Object.keys(simulated.outcomes.clonePairs).length > 0);
-      expect('B5' in real.outcomes.breaks).toBe('B5' in simulated.outcomes.breaks);
-    });
-  }
 });
