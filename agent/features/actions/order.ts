@@ -1,5 +1,6 @@
 /** Plans and requests an action: selects the targets, previews it on each, and orders them. */
 import { select } from '#agent/platform/peers/selection.ts';
+import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
@@ -111,7 +112,8 @@ async function lookAt(
   words: readonly string[],
 ): Promise<{ readonly can: boolean; readonly text: string }> {
   if (node.self) return actions.look(name, words);
-  if (node.liveness !== 'up') return { can: false, text: 'offline' };
+  const [obstacle] = eligibility(node, { kind: 'action', on: [], needs: '' }).obstacles;
+  if (obstacle !== undefined) return { can: false, text: obstacle };
   try {
     return lookMessage.answer(await mesh.request(node.aid, LOOK_VERB, lookMessage.question(name, words), LIMITS.lookMsMax));
   } catch (error) {

@@ -14,6 +14,7 @@ import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
 import type { PackageCache } from './storage/package-cache.ts';
 import { admit, checkAuthor, isGranted, needsGrant } from './package/admission.ts';
 import { compareVersions, listPermissions, type Manifest } from './model/manifest.ts';
+import { prohibitionOf } from './model/placement.ts';
 import { type Package, receivePackage } from './package/package.ts';
 import { type Installation, KEYS, type Records, subjectOf } from './storage/records.ts';
 import { SCRIPT_SKILL } from './model/tiers.ts';
@@ -127,11 +128,16 @@ export class Registry {
     return this.#cache.obtain(releases[0].digest, nodes);
   }
 
-  /** The members that have the plugin already, and those named. */
+  /** The members that have the plugin already, and those named, which must be eligible. */
   #targets(before: Entry<Installation> | undefined, on: readonly string[]): readonly NodeView[] {
     const { members } = this.#platform;
     const wanted = new Set([...(before?.value.nodes ?? []), ...on.map((name) => members.find(name).aid)]);
-    return members.list().filter(({ aid }) => wanted.has(aid));
+    const targets = members.list().filter(({ aid }) => wanted.has(aid));
+    for (const node of targets.filter(({ aid }) => before?.value.nodes.includes(aid) !== true)) {
+      const why = prohibitionOf(node);
+      if (why !== undefined) throw new Fault(errors['RN-PLUGIN-004'], `${node.name} ${why}`, { next: 'Give it that right, or choose another node.' });
+    }
+    return targets;
   }
 
   async #check({ aid, name }: NodeView, digest: string | undefined): Promise<Fault | undefined> {

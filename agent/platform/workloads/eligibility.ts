@@ -35,18 +35,21 @@ export interface Eligibility {
   readonly prohibitions: readonly string[];
 }
 
+/** An action, such as a reboot, is most needed on a node that is drained, unwell or distrusted. */
+const isMaintenance = (kind: WorkloadKind): boolean => kind === 'action';
+
 /** A node as the routing engine sees it for one kind of workload. */
 export function factsFor(node: NodeView, kind: WorkloadKind): NodeFacts {
   const facts = factsOf(node);
-  if (!hasFailedFeature(node, FEATURES[kind])) return facts;
-  return { ...facts, troubles: [...facts.troubles, { kind: `its ${FEATURES[kind]} feature failed to start`, critical: true }] };
+  const failed = hasFailedFeature(node, FEATURES[kind]) ? [{ kind: `its ${FEATURES[kind]} feature failed to start`, critical: true }] : [];
+  return { ...facts, troubles: [...(isMaintenance(kind) ? [] : facts.troubles), ...failed] };
 }
 
 export function eligibility(node: NodeView, { kind = 'service', on, needs, prohibitions: given = [] }: Constraints): Eligibility {
   const terms = parseTerms(needs);
   const facts = factsFor(node, kind);
   const prohibitions = [
-    ...(node.access?.rights.host === false ? [`may not run work; see \`robonet node ${node.name}\``] : []),
+    ...(node.access?.rights.host === false && !isMaintenance(kind) ? [`may not run work; see \`robonet node ${node.name}\``] : []),
     ...(terms.kind === 'problem' ? [] : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(facts) ?? []) : []))),
     ...given,
   ];

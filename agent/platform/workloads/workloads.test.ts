@@ -49,6 +49,14 @@ describe('eligibility', () => {
     expect(obstacles).toEqual(prohibitions);
   });
 
+  test('an action reaches a drained and distrusted node, but not one that is offline or cannot act', () => {
+    const unwell = { ...node, access: { rights: { host: false } }, capabilities: { ...capabilities, drain: 'tasks' } };
+    const obstaclesOf = (change) => eligibility({ ...unwell, ...change }, { ...any, kind: 'action' }).obstacles;
+    expect(obstaclesOf({})).toEqual([]);
+    expect(obstaclesOf({ liveness: 'down' })).toEqual(['offline']);
+    expect(obstaclesOf({ capabilities: { ...capabilities, skills: [failedFeatureSkill('actions')] } })).toEqual(['its actions feature failed to start']);
+  });
+
   test('a failed feature keeps only its own kind away', () => {
     const failed = { ...node, capabilities: { ...capabilities, skills: [failedFeatureSkill('pools')] } };
     expect(eligibility(failed, { ...any, kind: 'worker' }).obstacles).toEqual(['its pools feature failed to start']);

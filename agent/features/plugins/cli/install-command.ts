@@ -20,6 +20,7 @@ import { describeSigner } from '../model/describe.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { listPermissions, MANIFEST_FILE, pluginName } from '../model/manifest.ts';
+import { prohibitionOf } from '../model/placement.ts';
 import { encodePackage, type Package, packageOf, readFiles } from '../package/package.ts';
 import { describeTier } from '../model/tiers.ts';
 import { withSignature } from './author-command.ts';
@@ -35,7 +36,13 @@ export async function installPlugin(invocation: Invocation, context: VerbContext
   const found = isName ? source : packageOf(readFiles(source));
   const signed = typeof found !== 'string' && invocation.flag('sign') ? await withSignature(found, context) : found;
   const status = invocation.flag('all') ? await clientFor(invocation).call('status', {}, { signal: context.signal }) : undefined;
-  return install(signed, status === undefined ? invocation.texts('on') : membersOf(status).map(({ aid }) => aid), invocation, context);
+  if (status === undefined) return install(signed, invocation.texts('on'), invocation, context);
+  const eligible = membersOf(status).flatMap((node) => {
+    const why = prohibitionOf(node);
+    if (why !== undefined) context.output.note(printable(`Skipped: ${node.name} ${why}`));
+    return why === undefined ? [node.aid] : [];
+  });
+  return install(signed, eligible, invocation, context);
 }
 
 /** `source` is a package, or the name of an installed plugin. */
