@@ -50,7 +50,24 @@ test('after two bad updates the healthy version returns, and one rollback ends t
   await eventually('(robonet status || true) | grep "service job is stalled"');
   await sh('robonet service update job --rollback; robonet service list job --check');
   expect((await serviceOf('job')).spec.command).toEqual(['sleep', '600']);
+});
+
+test('a rollback after a restart undoes the update before it', async () => {
+  await sh('robonet service update job -- sleep 601; robonet service update job --restart');
+  await eventually(`robonet service list job --json | tr -d ' \\n' | grep '"previous":{[^}]*"600"'`);
+  await sh('robonet service update job --rollback');
+  expect((await serviceOf('job')).spec.command).toEqual(['sleep', '600']);
   await sh('robonet service stop job');
+});
+
+test('a drain does not end while a service that it moved is failing', async () => {
+  await sh(`robonet service run fussy --on pi -- sh -c 'test "$(uname -n)" = pi && exec sleep 600'; robonet service update fussy --on pi --on box`);
+  await eventually('robonet service list fussy --check');
+  await sh('robonet node drain pi --no-wait');
+  await eventually('robonet node drain pi --no-wait 2>&1 | grep "service fussy has moved, but is failing on box"');
+  await sh('robonet node drain pi --undo');
+  await eventually('robonet service list fussy --check');
+  await sh('robonet service stop fussy');
 });
 
 test('data that a drain leaves behind is named until it is dismissed', async () => {
@@ -66,4 +83,18 @@ test('data that a drain leaves behind is named until it is dismissed', async () 
   await eventually('! (robonet status || true) | grep "without the data"');
   expect(await problems()).not.toContain('ledger');
   await expectNobodyQuarantined(lan);
+});
+
+test('after a power cut of all nodes, a service waits for the node that has its data', async () => {
+  await sh('robonet service stop ledger; robonet node drain pi --undo; robonet node drain box --undo');
+  await sh(`robonet service run diary --on pi -- sh -c 'date >> data; exec sleep 600'; robonet service update diary --on pi --on box`);
+  await eventually('robonet node forget pi --dry-run 2>&1 | grep diary');
+  await sh('robonet agent stop');
+  await lan.host('pi').powerCut();
+  // Longer than the wait for a node without data.
+  await sh('robonet agent start; sleep 25');
+  expect((await serviceOf('diary')).replicas).toMatchObject([{ node: 'pi', state: 'unreachable' }]);
+  await lan.host('pi').powerOn();
+  await eventually('robonet service list diary --check');
+  expect((await serviceOf('diary')).replicas).toMatchObject([{ node: 'pi' }]);
 });

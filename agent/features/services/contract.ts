@@ -65,6 +65,8 @@ const replicaStatus = z.object({
   detail: z.string().nullable().describe('why it is not healthy'),
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
+  isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
+  recoveries: z.int().optional().describe('how often it failed and recovered in the last 24 hours'),
   cpuPercent: z.number().optional().describe('100 is one core'),
   memoryBytes: z.number().optional(),
   containers: z
@@ -272,7 +274,7 @@ export const contract = {
     SERVICE_STALLED: 'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
-    SERVICE_FAILING: 'a replica on this node cannot start, has exited, or fails its health check',
+    SERVICE_FAILING: 'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
     SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',
   },
 } as const satisfies Contract;

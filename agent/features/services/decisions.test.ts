@@ -8,7 +8,7 @@ import { versionOf } from './versions.ts';
 function replica(text) {
   const [[node, version], ...words] = text.split(' ');
   const standing = words.find((word) => ['lost', 'away', 'forbidden'].includes(word)) ?? 'up';
-  const condition = words.find((word) => ['unknown', 'failing', 'looping'].includes(word)) ?? (standing === 'up' ? 'healthy' : 'unknown');
+  const condition = words.find((word) => ['trial', 'unknown', 'failing', 'looping'].includes(word)) ?? (standing === 'up' ? 'healthy' : 'unknown');
   return { node, version, standing, condition, hasData: words.includes('data'), tried: /from=(\w+)/.exec(text)?.[1].split('') };
 }
 
@@ -21,6 +21,9 @@ test.each([
   ['leaves a quarantined node', 1, '1', ['a1 forbidden'], '', ''],
   ['leaves draining nodes one at a time', 2, '1', ['a1', 'b1'], 'cd', 'b1 c1'],
   ['updates one replica', 2, '2', ['a1', 'b1'], 'ab', 'a2 b1'],
+  ['waits until the first updated replica has stayed up', 3, '2', ['a2 trial', 'b1', 'c1'], 'abc', 'a2 b1 c1'],
+  ['does not wait that long for the later ones', 3, '2', ['a2', 'b2 trial', 'c1'], 'abc', 'a2 b2 c2'],
+  ['nor for a version that was healthy before', 2, '1', ['a1 trial', 'b2'], 'ab', 'a1 b1'],
   ['halts at a failing update', 2, '2', ['a2 failing', 'b1'], 'ab', 'a2 b1'],
   ['does not spread a failing update by failover', 2, '2', ['a2 failing', 'b1 lost'], 'ac', 'a2 c1'],
   ['does not spread a failing update by a reboot', 2, '2', ['a2 failing', 'b1 unknown'], 'ab', 'a2 b1'],
@@ -113,6 +116,15 @@ describe('health', () => {
     health.onStarted();
     for (const at of [0, 60_000]) health.observe(running, null, at);
     expect([health.backoffMs, health.status]).toMatchObject([0, { state: 'healthy', restarts: 8 }]);
+  });
+
+  test('failures that are too far apart for a crash loop are counted for a day', () => {
+    const health = new Health();
+    for (let restarts = 0; restarts <= 6; restarts += 1)
+      for (const minutes of [0, 2]) health.observe({ ...running, pid: 7 + restarts, restarts }, null, (restarts * 30 + minutes) * 60_000);
+    expect(health.status).toMatchObject({ state: 'healthy', failures: 0, recoveries: 6 });
+    health.observe({ ...running, pid: 13, restarts: 6 }, null, 28 * 3_600_000);
+    expect(health.status.recoveries).toBe(0);
   });
 
   test('a crash loop is failing even if another program answers on the port', () => {

@@ -38,5 +38,6 @@ test('a failed rollback does not suggest another', async () => {
 });
 
 test('a difference uses the names of the options', () => {
+  expect(diffOf({ env: { A: '1', B: '2' } }, { env: { A: '1', C: '' } })).toEqual(['env B: "2" -> (none)', 'env C: (none) -> ""']);
   expect(diffOf(spec, { ...spec, memoryBytes: 2 ** 28, generation: 188 })).toEqual(['memory: (none) -> 256 MiB', 'restart: all replicas']);
 });

@@ -18,13 +18,23 @@ export class Health {
   #earlierRestarts = 0;
   #failures = 0;
   #isStable = false;
+  #isOnTrial = true;
+  /** When it became stable again after failures. */
+  #recoveredAt: readonly number[] = [];
 
   constructor(startPeriodMs: number = LIMITS.startPeriodMs) {
     this.#startPeriodMs = startPeriodMs;
   }
 
   get status(): Omit<ReplicaStatus, 'version'> {
-    return { ...this.#state, restarts: this.#earlierRestarts + (this.#supervised?.restarts ?? 0), failures: this.#failures, isStable: this.#isStable };
+    return {
+      ...this.#state,
+      restarts: this.#earlierRestarts + (this.#supervised?.restarts ?? 0),
+      failures: this.#failures,
+      isStable: this.#isStable,
+      isOnTrial: this.#isOnTrial,
+      recoveries: this.#recoveredAt.length,
+    };
   }
 
   /** How long to wait before the next start. 0 until it has failed several times in a row. */
@@ -63,7 +73,10 @@ export class Health {
     const uptimeMs = now - this.#process.since;
     if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs)) this.#state = { state: 'healthy', detail: null };
     this.#isStable = uptimeMs >= LIMITS.stableUptimeMs;
-    if (this.#isStable) this.#failures = 0;
+    const hasRecovered = this.#isStable && this.#failures > 0;
+    this.#recoveredAt = [...this.#recoveredAt.filter((at) => now - at < LIMITS.recoveriesWindowMs), ...(hasRecovered ? [now] : [])];
+    if (hasRecovered) this.#failures = 0;
+    this.#isOnTrial = uptimeMs < LIMITS.trialUptimeMs || this.#failures > 0;
     return false;
   }
 

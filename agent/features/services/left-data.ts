@@ -5,7 +5,9 @@ import type { DataFolder } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Parts } from './parts.ts';
 
-export function nextStepFor(name: string, node: string): string {
+/** `isExcluded`: --on rules the node out, as after the owner has moved the service back from it. */
+export function nextStepFor(name: string, node: string, isExcluded: boolean): string {
+  if (isExcluded) return `Copy what you need, then run \`robonet service dismiss ${name} --on ${node}\`.`;
   return `Move it back with \`robonet service update ${name} --on ${node}\`, or copy what you need and run \`robonet service dismiss ${name} --on ${node}\`.`;
 }
 

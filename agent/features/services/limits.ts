@@ -1,5 +1,5 @@
 /** Limits and timing of services. */
-import { MINUTE, SECOND } from '#core/time/time.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const SERVICE_LIMITS = {
   /** Services in one mesh, and replicas of one service. */
@@ -40,6 +40,11 @@ export const SERVICE_LIMITS = {
   recoveryUptimeMs: 10 * SECOND,
   /** Earlier failures are forgotten once a process has been up this long. */
   stableUptimeMs: MINUTE,
+  /** An update replaces a second healthy replica only after the first has been up this long without a failure. */
+  trialUptimeMs: 10 * SECOND,
+  /** A replica that fails and recovers this often within the window is reported, although it is healthy at the moment. */
+  recoveriesMax: 5,
+  recoveriesWindowMs: 24 * HOUR,
   /** Other nodes that a replica in a crash loop tries before it returns to its own. */
   movesMax: 2,
   /** Healthy versions, and failed ones, that the scheduler remembers for a service. */
@@ -58,6 +63,8 @@ export const SERVICE_LIMITS = {
   stoppedGraceMs: MINUTE,
   /** An agent that has just started waits this long for other members before it acts without them. */
   startupGraceMs: 15 * SECOND,
+  /** The same for a member that has a service's data. After a power cut of all nodes, some boot much later than others. */
+  bootGraceMs: 3 * MINUTE,
   /** Time between scheduling rounds, besides those that changes trigger. */
   scheduleMs: 2 * SECOND,
   /** Log lines per replica in one request, and the characters of a line. */

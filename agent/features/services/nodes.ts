@@ -96,6 +96,8 @@ export class Nodes {
           return reason === null ? null : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
         }),
     );
+    const gone = spec.on.filter((id) => !this.#platform.members.list().some(({ aid }) => aid === id));
+    reasons.push(...gone.map((id) => `${this.nameOf(id)}: named by --on, but no longer a member`));
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
   }
 

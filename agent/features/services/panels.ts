@@ -1,4 +1,5 @@
 /** Services on the web page. */
+import { stripVTControlCharacters } from 'node:util';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Action, Block, Cell, Panel, Tone } from '#agent/platform/panel.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -130,6 +131,7 @@ function stop({ name }: ServiceView): Action {
 
 async function readLog(api: ApiCaller, name: string): Promise<string> {
   const lines: string[] = [];
-  for await (const { at, node, text } of api.stream('services.logs', { name })) lines.push(`${formatTimestamp(at)}  ${node}  ${text}`);
+  for await (const { at, node, text } of api.stream('services.logs', { name }))
+    lines.push(`${formatTimestamp(at)}  ${node}  ${stripVTControlCharacters(text)}`);
   return lines.join('\n');
 }

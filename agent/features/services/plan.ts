@@ -13,10 +13,10 @@ interface PlannedReplica {
 export type Standing = 'up' | 'away' | 'lost' | 'forbidden';
 
 /**
- * `stable`: healthy for some time. `recovering`: healthy, but it has just failed repeatedly.
+ * `stable`: healthy for some time. `trial`: healthy, but only for some seconds. `recovering`: healthy, but it has just failed repeatedly.
  * `unknown`: starting, or not reported. `looping`: failing for several times in a row.
  */
-export type Condition = 'stable' | 'healthy' | 'recovering' | 'unknown' | 'failing' | 'looping';
+export type Condition = 'stable' | 'healthy' | 'trial' | 'recovering' | 'unknown' | 'failing' | 'looping';
 
 export interface ObservedReplica extends PlannedReplica {
   readonly standing: Standing;
@@ -46,13 +46,16 @@ export interface Situation extends Plan {
 
 const KEEP_ORDER: readonly Standing[] = ['up', 'away', 'lost', 'forbidden'];
 
-const isConvincing = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable';
+const isConvincing = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable' || condition === 'trial';
 const isHealthy = (replica: ObservedReplica): boolean => isConvincing(replica) || replica.condition === 'recovering';
 const isFailing = ({ condition }: ObservedReplica): boolean => condition === 'failing' || condition === 'looping';
 const withFirst = (first: string, list: readonly string[]): string[] => [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
 
 export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined): Condition {
-  if (status?.state === 'healthy') return status.isStable === true ? 'stable' : (status.failures ?? 0) > 1 ? 'recovering' : 'healthy';
+  if (status?.state === 'healthy') {
+    if (status.isStable === true) return 'stable';
+    return (status.failures ?? 0) > 1 ? 'recovering' : status.isOnTrial === true ? 'trial' : 'healthy';
+  }
   if (status?.state !== 'failing') return 'unknown';
   // Older agents report only restarts.
   return (status.failures ?? status.restarts) >= LIMITS.crashLoopFailures ? 'looping' : 'failing';
@@ -166,6 +169,8 @@ class Step {
     if (outdated.filter(isFailing).some(update) || misplaced.filter(isFailing).some(move)) return;
     // A replica of an abandoned update may never become healthy, so the rollout does not wait for it.
     if (outdated.filter((replica) => !isHealthy(replica) && !this.#proven.includes(replica.version)).some(update)) return;
+    const isOnTrial = !this.#proven.includes(wanted) && updated.length > 0 && updated.every(({ condition }) => !['healthy', 'stable'].includes(condition));
+    if (isOnTrial && outdated.length > 0) return;
     if (present.every(isHealthy) && !outdated.some(update)) misplaced.some(move);
   }
 

@@ -33,7 +33,7 @@ export class Problems {
 
   list({ replicas }: NodeReport): readonly Problem[] {
     const entries = this.#parts.records.all();
-    const ofMesh = [...this.#degraded(entries), ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry.key)])];
+    const ofMesh = [...this.#degraded(entries), ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry)])];
     return [...replicas.flatMap(failing), ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
   }
 
@@ -70,18 +70,23 @@ export class Problems {
     return [{ code: 'SERVICE_UNADOPTED', severity: 'notice', subject: name, text, next: `robonet service update ${name} --adopt` }];
   }
 
-  #leftData(name: string): readonly Problem[] {
+  #leftData({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
     return leftBehind(this.#parts, name).map(({ node: id, path }) => {
       const node = this.#parts.nodes.nameOf(id);
       const text = `service ${name} runs without the data that it left in ${path} on ${node}`;
-      return { code: 'SERVICE_DATA_LEFT', severity: 'critical', subject: `${name} on ${node}`, text, next: nextStepFor(name, node) };
+      const next = nextStepFor(name, node, spec.on.length > 0 && !spec.on.includes(id));
+      return { code: 'SERVICE_DATA_LEFT', severity: 'critical', subject: `${name} on ${node}`, text, next };
     });
   }
 }
 
-function failing({ name, state, detail, failures = 0 }: NodeReport['replicas'][number]): readonly Problem[] {
+function failing({ name, state, detail, failures = 0, recoveries = 0 }: NodeReport['replicas'][number]): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
-  if (state !== 'failing' && !isLooping) return [];
+  if (state !== 'failing' && !isLooping) {
+    if (recoveries < LIMITS.recoveriesMax) return [];
+    const next = `Read \`robonet service logs ${name}\`. Once the cause is gone, \`robonet service update ${name} --restart\` resets the count.`;
+    return [{ code: 'SERVICE_FAILING', severity: 'warning', subject: name, text: `service ${name} failed ${String(recoveries)} times in 24 hours`, next }];
+  }
   const text = `service ${name} is failing: ${detail ?? `it has restarted ${String(failures)} times in a row`}`;
   return [{ code: 'SERVICE_FAILING', severity: isLooping ? 'critical' : 'warning', subject: name, text, next: `robonet service logs ${name}` }];
 }

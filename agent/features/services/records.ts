@@ -102,8 +102,13 @@ export class Records {
       ),
     );
     const earlier = [previous, ...sinceCreation.map((each) => each.spec).reverse(), ...Object.values(placed.versions)].filter((each) => each !== null);
-    const known = earlier.map(versionOf);
-    const found = earlier[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')];
+    const among = (specs: readonly ServiceSpec[]): ServiceSpec | undefined => {
+      const known = specs.map(versionOf);
+      return specs[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')];
+    };
+    // A restart makes a new version. Unless it failed, the owner wants to undo the update before it.
+    const differs = (other: ServiceSpec): boolean => versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
+    const found = (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
     if (found !== undefined || previous === null) return found ?? null;
     // An older agent recorded no outcome for the version that it replaced.
     return history.some((each) => each.spec !== null && versionOf(each.spec) === versionOf(previous)) ? null : previous;

@@ -168,6 +168,7 @@ export class Registry {
     const members = platform.members.list();
     termsOf(spec.needs, members.map(factsOf));
     const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports());
-    if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`);
+    const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
+    if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`, { next });
   }
 }

@@ -1,5 +1,6 @@
 /** Follows the rollout of a service from a command. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stripVTControlCharacters } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -78,10 +79,11 @@ async function failure(
 ): Promise<Fault> {
   const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }));
   const lastOfOther = log.findLastIndex((line) => (line.version ?? version) !== version);
-  for (const { text } of log.slice(lastOfOther + 1).slice(-FAILURE_LINES)) output.note(printable(`${node} | ${text}`));
+  for (const { text } of log.slice(lastOfOther + 1).slice(-FAILURE_LINES)) output.note(printable(`${node} | ${stripVTControlCharacters(text)}`));
   const undo = previous === null ? `robonet service stop ${name}` : `robonet service update ${name} --rollback`;
+  const hint = detail.endsWith('exited with code 0') ? 'A service must stay in the foreground; for a command that ends, use `robonet run`. ' : '';
   return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), {
-    next: `Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,
+    next: `${hint}Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,
   });
 }
 

@@ -107,7 +107,8 @@ export class Scheduler {
       return nodes.prohibitions(node, spec).length > 0 ? 'forbidden' : 'up';
     }
     const seenAt = this.#seenAt.get(id);
-    const graceMs = node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : seenAt === undefined ? LIMITS.startupGraceMs : 0;
+    const unseenMs = this.#hasData(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
+    const graceMs = Math.max(node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0, seenAt === undefined ? unseenMs : 0);
     return node.liveness === 'suspect' || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
 

@@ -1,4 +1,5 @@
 /** `robonet service list`, `logs`, `stop` and `dismiss`. */
+import { stripVTControlCharacters } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -54,7 +55,7 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
     else
       output.line(
         printable(
-          `${formatTimestamp(line.at)} ${line.node}${(line.container ?? MAIN_CONTAINER) === MAIN_CONTAINER ? '' : ` ${line.container ?? ''}`} | ${line.text}`,
+          `${formatTimestamp(line.at)} ${line.node}${(line.container ?? MAIN_CONTAINER) === MAIN_CONTAINER ? '' : ` ${line.container ?? ''}`} | ${stripVTControlCharacters(line.text)}`,
         ),
       );
     isComplete &&= !line.isError;

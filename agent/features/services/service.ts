@@ -5,6 +5,7 @@ import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Changes } from './changes.ts';
 import type { DataFolder, NodeReport } from './contract.ts';
 import { errors } from './errors.ts';
+import { Handover } from './handover.ts';
 import { dismiss, holdingsOn } from './left-data.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { execInContainer, imagesInUse, missingPaths, preloadImages, restartContainer } from './local-containers.ts';
@@ -38,6 +39,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const scheduler = new Scheduler(parts);
   const problems = new Problems(parts);
   const local = new LocalReplicas(parts, secrets, supervisor);
+  const handover = new Handover(parts);
   const folders = new LocalFolders(parts, supervisor);
 
   const scheduling = new Loop(async () => {
@@ -47,6 +49,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const onChange = (): void => {
     scheduling.wake();
     publisher.sync();
+    handover.observe(local.report());
     local.sync();
   };
   volumes.serve((name) => nodes.demandOf(name), onChange);
@@ -111,7 +114,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         yield* await local.logs(name, lines, after, container);
       },
     },
-    drain: async (node) => holdingsOn(parts, node, await foldersOn(node)),
+    drain: async (node) => [...holdingsOn(parts, node, await foldersOn(node)), ...(await handover.holdings(node))],
     problems: () => problems.list(local.report()),
     metrics: () => samples(local.report()),
     overview: () => overviewOf(records.all().length),

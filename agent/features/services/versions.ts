@@ -52,6 +52,7 @@ export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonl
     .filter((field) => show(before[field]) !== show(after[field]))
     .flatMap((field) => {
       if (field === 'containers') return containerDiff(before[field] as Fields | undefined, after[field] as Fields | undefined);
+      if (field === 'env') return variablesDiff(before[field] as Variables | undefined, after[field] as Variables | undefined);
       if (field === 'generation') return 'restart: all replicas';
       const [label, format] = LABELS[field] ?? [field, undefined];
       const text = (value: unknown): string => (typeof value === 'number' && format !== undefined ? format(value) : show(value));
@@ -60,6 +61,14 @@ export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonl
 }
 
 type Fields = Readonly<Record<string, Readonly<Record<string, unknown>> | undefined>>;
+
+type Variables = ServiceSpec['env'];
+
+function variablesDiff(before: Variables = {}, after: Variables = {}): string[] {
+  const text = (variables: Variables, name: string): string => (Object.hasOwn(variables, name) ? JSON.stringify(variables[name]) : '(none)');
+  const changed = Object.keys({ ...before, ...after }).filter((name) => text(before, name) !== text(after, name));
+  return changed.sort().map((name) => `env ${name}: ${text(before, name)} -> ${text(after, name)}`);
+}
 
 function containerDiff(before: Fields = {}, after: Fields = {}): string[] {
   return Object.keys({ ...before, ...after }).flatMap((name) => {

@@ -177,6 +177,7 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   const clock = async () => (await attic.client.call('services.list', { name: 'clock' }))[0];
   const isSettled = (spec) => eventually(async () => expect(await clock()).toMatchObject({ state: 'healthy', spec }));
   await isSettled({ replicas: 1 });
+  await page.getByRole('row', { name: /healthy.*\d ?%.*\d ?[KM]i?B/ }).waitFor();
   await click('Restart');
   await click('Restart', page.getByRole('dialog'));
   await isSettled({ generation: expect.any(Number) });
@@ -192,6 +193,8 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   await isSettled({ replicas: 0 });
   await visit('nodes');
   await page.getByText('All healthy').waitFor();
+  await page.getByRole('link', { name: '1 of 1' }).click();
+  await page.getByRole('row', { name: /clock.*0 of 0/ }).waitFor();
   await visit('services/clock');
   await click('Stop');
   await click('Stop', page.getByRole('dialog'));

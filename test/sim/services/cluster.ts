@@ -3,11 +3,11 @@ import { Health } from '#agent/features/services/health.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/features/services/limits.ts';
 import { conditionOf, type ObservedReplica, type Plan, plan } from '#agent/features/services/plan.ts';
 
-/** `deaf` runs but never passes its health check. `crashes-late` passes it first. */
-export type Behaviour = 'good' | 'crashes' | 'crashes-late' | 'deaf';
+/** `deaf` runs but never passes its health check. `crashes-soon` and `crashes-late` pass it first. */
+export type Behaviour = 'good' | 'crashes' | 'crashes-soon' | 'crashes-late' | 'deaf';
 
 const START_PERIOD_MS = 20_000;
-const LATE_CRASH_MS = 20_000;
+const CRASH_MS: Partial<Record<Behaviour, number>> = { crashes: 0, 'crashes-soon': 8_000, 'crashes-late': 20_000 };
 /** How long an unreachable node counts as expected back. */
 const AWAY_MS = 6_000;
 
@@ -99,8 +99,8 @@ export class Cluster {
       process.pid = this.now;
       process.health.onStarted();
     }
-    const behaviour = this.behaviours.get(version);
-    const hasExited = node.isBroken || behaviour === 'crashes' || (behaviour === 'crashes-late' && this.now - process.startsAt >= LATE_CRASH_MS);
+    const behaviour = this.behaviours.get(version) ?? 'good';
+    const hasExited = node.isBroken || this.now - process.startsAt >= (CRASH_MS[behaviour] ?? Infinity);
     const isReady = !hasExited && behaviour !== 'deaf' && this.now - process.startsAt >= node.startMs;
     node.hasData ||= isReady && this.#writesData;
     const mustStop = process.health.observe({ pid: hasExited ? 0 : process.pid, restarts: 0, exit: 'exited' }, isReady ? null : 'no response', this.now);

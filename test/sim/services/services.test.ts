@@ -27,3 +27,18 @@ test.each([1, 2, 3, 4].flatMap((count) => [true, false].map((writesData) => [cou
     expect(cluster.healthy()).toHaveLength(count);
   },
 );
+
+test.each([2, 3, 4])('a version that crashes within ten seconds takes down one of %i replicas', (count) => {
+  const cluster = new Cluster(
+    ['a', 'b', 'c', 'd'].map((name) => new SimNode(name, 0)),
+    count,
+    false,
+  );
+  const healthy = Array.from({ length: 300 }, (_, round) => {
+    if (round === 50) cluster.behaviours.set((cluster.version = 'v1'), 'crashes-soon');
+    cluster.advance();
+    cluster.schedule();
+    return cluster.healthy().length;
+  });
+  expect([Math.min(...healthy.slice(50)), healthy.at(-1), cluster.placement.failed]).toEqual([count - 1, count, ['v1']]);
+});
