@@ -1,5 +1,5 @@
 /** A stock Debian 13 computer in QEMU, with 512 MB and its own kernel, and so with cgroup v2 and a page cache that a power cut loses. */
-import { mkdir, truncate, writeFile } from 'node:fs/promises';
+import { truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { machineTree } from '../lan/lab/base-tree.ts';
 import { runChecked } from '../lan/lab/command.ts';
@@ -17,21 +17,42 @@ export interface DebianMachineOptions {
 
 const DISK_BYTES = 4 * 2 ** 30;
 
+/** Work of a first boot that the tree has already had, a console that nobody uses, and the search for devices, which is most of an emulated boot. */
+const MASKED = [
+  ...['ldconfig', 'systemd-hwdb-update', 'systemd-journal-catalog-update', 'systemd-sysusers', 'systemd-tpm2-setup', 'systemd-tpm2-setup-early'],
+  ...['getty-static', 'serial-getty@', 'systemd-logind', 'modprobe@', 'systemd-udev-trigger', 'systemd-udev-load-credentials'],
+];
+
+/** systemd-networkd would wait for udev to announce the network card. */
+const networkUnit = (number: number): string => `[Unit]
+Wants=network.target
+Before=network.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=sh -ec 'modprobe virtio_net; ip address add 10.77.0.${number}/24 dev eth0; ip link set eth0 up; ip route add default via 10.77.0.1'
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** Self-tests and mitigations are slow to emulate, and a busy host stalls the machine for longer than the kernel and systemd expect. */
+const FOR_EMULATION = 'mitigations=off cryptomgr.notests nowatchdog no_timer_check tsc=reliable systemd.default_timeout_start_sec=900';
+
 export async function makeDebianMachine({ name, number, bridge, authorizedKey }: DebianMachineOptions, folder: string): Promise<Machine> {
   const base = await machineTree();
   const directory = join(folder, 'tree');
   const root = await makeRoot({ name, directory, base, authorizedKey, alterations: [] });
-  await mkdir(join(root.merged, 'etc/systemd/network'), { recursive: true });
-  await writeFile(join(root.merged, 'etc/systemd/network/lan.network'), `[Match]\nName=eth0\n[Network]\nAddress=10.77.0.${number}/24\nGateway=10.77.0.1\n`);
-  await runChecked(['chroot', root.merged, 'systemctl', 'enable', 'systemd-networkd.service']);
+  await writeFile(join(root.merged, 'etc/systemd/system/lan.service'), networkUnit(number));
+  await runChecked(['chroot', root.merged, 'systemctl', 'enable', 'lan.service']);
+  await runChecked(['chroot', root.merged, 'systemctl', 'mask', ...MASKED.map((unit) => `${unit}.service`)]);
   const disk = join(folder, 'disk.img');
   await writeFile(disk, '');
   await truncate(disk, DISK_BYTES);
-  await runChecked(['mkfs.ext4', '-q', '-d', root.merged, disk], { timeoutMs: 300_000 });
+  await runChecked(['mkfs.ext4', '-q', '-E', 'assume_storage_prezeroed=1', '-d', root.merged, disk], { timeoutMs: 300_000 });
   await dropRoot(root, directory);
   const isArm = process.arch === 'arm64';
-  const commandLine = `root=/dev/vda rw net.ifnames=0 console=${isArm ? 'ttyAMA0' : 'ttyS0'} systemd.default_device_timeout_sec=900`;
-  const linux = { kernel: join(base, 'vmlinuz'), initrd: join(base, 'initrd.img'), commandLine };
+  const commandLine = `loglevel=4 root=/dev/nvme0n1 rootwait rw net.ifnames=0 console=${isArm ? 'ttyAMA0' : 'ttyS0'} ${FOR_EMULATION}`;
+  const linux = { kernel: join(base, 'vmlinuz'), commandLine };
   const mac = `52:54:00:00:7b:${number.toString(16).padStart(2, '0')}`;
-  return Machine.make({ name, kind: isArm ? 'arm64' : 'bios', disk, cardSize: '4G', bridge, mac, memoryMebibytes: 512, linux }, folder);
+  return Machine.make({ name, kind: isArm ? 'arm64' : 'bios', disk, cardSize: '4G', bridge, mac, memoryMebibytes: 512, processors: 1, linux }, folder);
 }

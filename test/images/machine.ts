@@ -28,8 +28,10 @@ export interface MachineOptions {
   readonly clock?: string;
   /** Default 1,024. */
   readonly memoryMebibytes?: number;
-  /** Starts this kernel directly, for a disk without a boot loader. */
-  readonly linux?: { readonly kernel: string; readonly initrd: string; readonly commandLine: string };
+  /** Default 2. One is cheaper to emulate. */
+  readonly processors?: number;
+  /** Starts this kernel directly, without a boot loader or an initrd. The disk is then NVMe, whose driver is built into Debian's cloud kernel. */
+  readonly linux?: { readonly kernel: string; readonly commandLine: string };
 }
 
 /** Firmware for UEFI, as Debian's ovmf has it. */
@@ -94,15 +96,17 @@ export class Machine {
   }
 
   powerOn(): void {
-    const { kind, mac, clock, memoryMebibytes = 1_024 } = this.#options;
+    const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux } = this.#options;
     const isArm = kind === 'arm64';
-    const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'max'];
+    // Programs use AVX where they find it, and emulated AVX is slower than plain instructions. Nehalem has none.
+    const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : linux ? 'Nehalem' : 'max'];
+    const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
     const words = [
       ...(isArm ? ['-M', 'virt'] : ['-M', 'q35']),
       ...speed,
-      ...['-smp', '2', '-m', String(memoryMebibytes), '-display', 'none', '-monitor', 'none', '-no-reboot'],
+      ...['-smp', String(processors), '-m', String(memoryMebibytes), '-display', 'none', '-monitor', 'none', '-no-reboot'],
       ...this.#start,
-      ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', 'virtio-blk-pci,drive=card,bootindex=1'],
+      ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', controller],
       ...['-netdev', `tap,id=lan,ifname=${this.#port},script=no,downscript=no`, '-device', `virtio-net-pci,netdev=lan,mac=${mac},romfile=`],
       ...['-device', 'virtio-rng-pci', '-chardev', `file,id=line,append=on,path=${join(this.#folder, 'console.log')}`, '-serial', 'chardev:line'],
       ...(clock === undefined ? [] : ['-rtc', `base=${clock}`]),
@@ -140,7 +144,7 @@ export class Machine {
 
   async #firmware(): Promise<readonly string[]> {
     const { kind, disk, linux } = this.#options;
-    if (linux !== undefined) return ['-kernel', linux.kernel, '-initrd', linux.initrd, '-append', linux.commandLine];
+    if (linux !== undefined) return ['-kernel', linux.kernel, '-append', linux.commandLine];
     if (kind === 'bios') return [];
     if (kind === 'uefi') return uefiFirmware(this.#folder);
     const partition = fatOf(disk, (await partitionsOf(disk)).fatAt);
