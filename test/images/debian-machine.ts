@@ -35,8 +35,13 @@ ExecStart=sh -ec 'modprobe virtio_net; ip address add 10.77.0.${number}/24 dev e
 WantedBy=multi-user.target
 `;
 
-/** Self-tests and mitigations are slow to emulate, and a busy host stalls the machine for longer than the kernel and systemd expect. */
-const FOR_EMULATION = 'mitigations=off cryptomgr.notests nowatchdog no_timer_check tsc=reliable systemd.default_timeout_start_sec=900';
+const FOR_EMULATION = [
+  // QEMU keeps translated code by its address, and would translate every program anew at each start.
+  'norandmaps',
+  'mitigations=off cryptomgr.notests init_on_alloc=0 transparent_hugepage=never audit=0',
+  // A busy host stalls the machine for longer than the kernel and systemd expect.
+  'nowatchdog no_timer_check tsc=reliable systemd.default_timeout_start_sec=900',
+].join(' ');
 
 export async function makeDebianMachine({ name, number, bridge, authorizedKey }: DebianMachineOptions, folder: string): Promise<Machine> {
   const base = await machineTree();
