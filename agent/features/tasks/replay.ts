@@ -123,6 +123,9 @@ export async function endNow(client: AgentClient, task: TaskView): Promise<TaskV
   }
 }
 
+/** The exit code of a command that got SIGKILL. The kernel does not tell the agent why. */
+const KILLED = 137;
+
 /** The message for a queued task. */
 export function waitWords({ id, position }: TaskView): string {
   return `all suitable nodes are busy: queued at position ${String(position ?? '?')} (cancel with \`robonet task cancel ${id}\`)`;
@@ -133,6 +136,7 @@ function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): stri
   const how = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : state === 'unknown' ? 'outcome unknown' : state;
   const parts = [
     ...(isInterrupted({ state, reason }) ? [] : [how]),
+    ...(exitCode === KILLED && reason === null ? ['killed, as at its memory limit (see --memory)'] : []),
     ...(tookMs === null ? [] : [formatDuration(tookMs)]),
     ...(reason === null ? [] : [reason]),
   ];
