@@ -178,7 +178,7 @@ test('a running task is cancelled, and a service is inspected and stopped', asyn
   const isSettled = (spec) => eventually(async () => expect(await clock()).toMatchObject({ state: 'healthy', spec }));
   await isSettled({ replicas: 1 });
   await page.getByRole('row', { name: /healthy.*\d ?%.*\d ?[KM]i?B/ }).waitFor();
-  await click('Restart');
+  await click(/^Restart$/);
   await click('Restart', page.getByRole('dialog'));
   await isSettled({ generation: expect.any(Number) });
   await click('Roll back');
