@@ -31,6 +31,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
+  'sentinel-throughput': async (options) => (await import('./sentinel/run.ts')).runThroughput(options),
   'sentinel-undo': async (options) => (await import('./sentinel/run.ts')).runUndo(options),
   'sentinel-honest': async (options) => (await import('./sentinel/run.ts')).runHonest(options),
   'sentinel-detection': async (options) => (await import('./sentinel/run.ts')).runDetection(options),

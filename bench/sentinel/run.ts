@@ -10,14 +10,17 @@ import { measureThroughput } from './throughput.ts';
 const PAIRS_PER_ROUND = 6;
 const PEER_DAYS_OF_TEN_IN_A_WEEK = 70;
 
-/** The timed figures: the cost per call, and how soon a member that overwrites objects is stopped. */
-export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
+export async function runThroughput({ rounds }: SuiteOptions): Promise<SuiteResult> {
   const throughput = await measureThroughput(rounds * PAIRS_PER_ROUND);
   const cost = `calls per CPU second: ${Math.round(throughput.on)} with Sentinel, ${Math.round(throughput.off)} without; median loss ${(100 * throughput.loss).toFixed(1)} %`;
-  say(cost);
+  return { figures: throughput, table: cost };
+}
+
+/** How soon a member that overwrites objects is stopped. */
+export async function run({ brief }: SuiteOptions): Promise<SuiteResult> {
   const attack = await withAgents('attack', brief);
   const stop = `a member starts to overwrite ${attack.objects} objects: quarantined on all nodes after ${attack.seconds?.toFixed(1) ?? 'no'} s; undo reverts ${attack.reverted}, and ${attack.intact} are intact`;
-  return { figures: { throughput, attack }, table: `${cost}\n${stop}` };
+  return { figures: attack, table: stop };
 }
 
 export async function runUndo({ brief }: SuiteOptions): Promise<SuiteResult> {

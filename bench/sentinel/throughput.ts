@@ -13,7 +13,7 @@ import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { median } from '../statistics.ts';
 
-const PHASE_MS = 250;
+const PHASE_MS = 1_000;
 const IN_FLIGHT = 64;
 const BODY = new Uint8Array(256);
 
@@ -27,7 +27,7 @@ const bench: Feature = {
   service: () => Promise.resolve({ start: () => ({ rpc: { 'bench.plain': handler, 'bench.counted': handler } }) }),
 };
 
-/** Calls per CPU second. In a phase with Sentinel every call is recorded as an activity. That phase includes a start and a window, so it overstates the cost. */
+/** Calls per CPU second. In a phase with Sentinel every call is recorded as an activity. That phase includes Sentinel's start, so it overstates the cost. */
 export async function measureThroughput(pairs: number): Promise<{ readonly on: number; readonly off: number; readonly loss: number }> {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-bench-'));
   const agents = [await agentIn(folder, 'server'), await agentIn(folder, 'client')] as const;

@@ -18,7 +18,8 @@ try {
   await found(laptop);
   await adopt(laptop, boards);
   await waitForMembers(laptop, ['laptop', ...NAMES]);
-  for (const { address } of boards) await shell(`ssh -o StrictHostKeyChecking=accept-new admin@${address} true`);
+  // The clean-up of one parallel job removes the folder if it is empty, just as the next job copies into it.
+  for (const { address } of boards) await shell(`ssh -o StrictHostKeyChecking=accept-new admin@${address} 'mkdir in; touch in/keep'`);
   const transfer = '-j 2 --transferfile {} --return {.}.out --cleanup';
   const commands = {
     robonet: `robonet map ${NAMES.map((name) => `--on ${name}`).join(' ')} ${transfer} -- cp {} {.}.out`,
