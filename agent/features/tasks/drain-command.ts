@@ -53,7 +53,7 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
     return EXIT.ok;
   }
   if (view.stage !== 'cut-short') {
-    output.line(`${name} is draining: do not unplug it yet.`, ...heldLines(view));
+    output.line(`${name} is draining: do not unplug it yet.`, ...(await remainingLines(client, node, view, signal)));
     return EXIT.ok;
   }
   output.line(`${name} went offline before it was safe to unplug. Affected:`, ...heldLines(view));
@@ -98,12 +98,18 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
     const view = await client.call('drain-view', { node: node.aid }, { signal });
     if (view.stage === 'done' || view.stage === 'cut-short') return view;
     if (view.stage === 'in-service') throw new Fault('RN-MESH-072', `${node.name} was returned to service during the drain`);
-    const lines = [...heldLines(view), ...waitingFor(await client.call('status', {}, { signal }), view)];
+    const lines = [...(await remainingLines(client, node, view, signal)), ...waitingFor(await client.call('status', {}, { signal }), view)];
     const text = lines.join('\n');
     if (text !== told) output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
     told = text;
     await pause();
   }
+}
+
+/** A node that joined by invitation may not send its account, but can be asked for its workloads. */
+async function remainingLines(client: AgentClient, node: NodeView, view: DrainView, signal: AbortSignal): Promise<readonly string[]> {
+  const blocking = view.account === null ? (await holdingsOn(client, node, signal)).filter(({ blocks }) => blocks) : [];
+  return blocking.length > 0 ? blocking.map(holdingLine) : heldLines(view);
 }
 
 function heldLines({ stage, account }: DrainView): readonly string[] {

@@ -36,8 +36,8 @@ export function confinementHere(): Confinement {
 /** The sandbox of this machine; a fault where there is none. */
 export async function openSandbox(runDirectory: string): Promise<Sandbox> {
   const here = confinementHere();
-  if (here.kind === 'none')
-    throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}`, here.next === undefined ? {} : { next: here.next });
+  // The remedy is part of the message, because a refusal reaches the submitting node without its next step.
+  if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}${here.next === undefined ? '' : `. ${here.next}`}`);
   if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(runDirectory, here.hasMemoryController);
   return (ownUserSandbox ??= openOwnUserSandbox(here.places));
 }
