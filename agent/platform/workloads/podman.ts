@@ -33,7 +33,9 @@ export async function loadedImages(): Promise<readonly string[]> {
 }
 
 export async function loadImage(layout: string, digest: string): Promise<void> {
-  const script = 'cd "$1" && id=$(podman pull --quiet "oci:.:$2") && podman tag "$id" "$2"';
+  // Podman 4.3 names the image after the path, which must therefore be a valid name.
+  const script = `cd "\${1%/*}" && name=\${1##*/} && id=$(podman pull --quiet "oci:$name:$2") && podman tag "$id" "$2" || exit
+podman untag "$id" "localhost/$name" 2>/dev/null || true`;
   await runAsRoot('loading of an image', ['/bin/sh', '-c', script, 'sh', layout, localImage(digest)], 60 * MINUTE);
 }
 
