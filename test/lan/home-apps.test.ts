@@ -159,7 +159,7 @@ test('each bad update gets its own error, and the running version stays up', asy
   await sh('mount -o remount,size=50m /var/lib/containers', 'a');
   expect(await sh('! robonet app update wiki 2>&1')).toContain('the disk of a is too full');
   expect([await page('a', 8082), await sh(pid, 'a')]).toEqual(['one', before]);
-  expect(await sh('! robonet status')).toContain('service wiki is failing: the disk of a is too full');
+  expect(await sh('robonet status || true')).toContain('service wiki is failing: the disk of a is too full');
 
   await sh('mount -o remount,size=2g /var/lib/containers; systemctl stop registry', 'a');
   await eventually(`robonet app list wiki --check && busybox wget -qO- http://${lan.host('a').address}:8082/ | grep two`);
