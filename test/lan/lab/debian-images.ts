@@ -100,7 +100,7 @@ const RECIPES = {
   },
 } as const satisfies Readonly<Record<string, Recipe>>;
 
-export type DebianImages = Readonly<Record<keyof typeof RECIPES, string>>;
+type DebianImages = Readonly<Record<keyof typeof RECIPES, string>>;
 
 /** The paths of the archives, as `docker save` would write them: `localhost/nginx:1`, `localhost/postgres:17` and `localhost/miniflux:2`. */
 export async function debianImages(): Promise<DebianImages> {

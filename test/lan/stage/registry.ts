@@ -8,7 +8,7 @@ export const REGISTRY_CREDENTIALS = 'owner:hunter33';
 const HTPASSWD = 'owner:$2y$04$robonetrobonetroboneteiumds0zNK0fPv2gvsHo4bzqSY7j0YEC\n';
 const AUTH = 'auth: {htpasswd: {realm: lab, path: /etc/registry.users}}\n';
 
-export interface Registry {
+interface Registry {
   /** Host and port. It has no TLS. */
   readonly address: string;
   /** Uploads an archive of one image, under a name such as `library/nginx:1`. */
