@@ -34,6 +34,7 @@ test('a service opens no port until it is published, and is then reached by name
   for (const url of ['web.local', 'web.local:81', FLOATING]) expect(await eventually(`curl -fsS -m 5 http://${url}`)).toBe('one');
   for (const node of NODES) expect(await eventually(`curl -fsS -m 5 -H 'Host: web.local' http://${lan.host(node).address}`)).toBe('one');
   expect(await holders()).toHaveLength(1);
+  for (const node of NODES) expect(await sh('journalctl -u avahi-daemon', node)).not.toContain(FLOATING);
   expect(await sh('robonet run --on b -- busybox sh -c "getent hosts web.local"')).toContain('web.local');
 });
 
@@ -52,6 +53,9 @@ test('HTTPS, DNS and a name for the S3 endpoint', async () => {
   await eventually(`busybox nslookup -type=a web.internal ${lan.host('b').address} | grep -A1 'Name:.*web.internal' | grep 10.77.`);
   await sh('robonet store s3 --listen 9000 --allow-host s3.local; robonet name add s3 --port 9000');
   await eventually('curl -sS -m 5 http://s3.local | grep AccessDenied');
+  await sh('robonet name add ghost --port 9999');
+  await eventually('{ robonet status || true; } | grep "cannot serve ghost.local"', 'a');
+  await sh('robonet name remove ghost');
 });
 
 test('a shell, a forwarded port and a journal', async () => {
@@ -60,6 +64,9 @@ test('a shell, a forwarded port and a journal', async () => {
   expect(await sh('robonet timeline')).toContain('a shell as root was opened by');
   const forwarded = 'timeout 30 robonet forward web 7000:8080 >/dev/null & curl -fsS --retry 10 --retry-connrefused --retry-delay 1 localhost:7000; kill $!';
   expect(await sh(forwarded)).toBe('one');
+  expect(await sh('robonet forward b 631 --dry-run 2>&1')).toContain('Nothing listens on port 631 of b');
+  await sh('systemd-run busybox httpd -f -p [::1]:631', 'b');
+  await eventually('robonet forward b 631 --dry-run 2>&1 | head -n 1 | grep -i ^would', 'a');
   expect(await sh('robonet logs --unit ssh --on b listening')).toMatch(/ b .*Server listening/);
 });
 

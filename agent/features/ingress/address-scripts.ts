@@ -14,7 +14,10 @@ reply=$(arping -D -c 1 -w 1 -I "$2" "$1") || {
 }`;
 const TAKEN = 3;
 
-/** Each line of input is the expiry, in hundredths of a second since boot, so a line that is read late extends nothing. */
+/**
+ * Each line of input is the expiry, in hundredths of a second since boot, so a line that is read late extends nothing. The address is
+ * marked deprecated, or avahi would announce it under the node's own host name.
+ */
 const HOLD = `${CHECK}
 trap 'ip address del "$1/32" dev "$2" 2>/dev/null' EXIT
 trap 'exit 0' TERM
@@ -23,7 +26,7 @@ while read -r expiry; do
   read -r now _ </proc/uptime
   left=$(( (expiry - \${now%.*}\${now#*.}) / 100 ))
   [ "$left" -ge 1 ] || continue
-  ip address replace "$1/32" dev "$2" valid_lft "$left" preferred_lft "$left" || exit 1
+  ip address replace "$1/32" dev "$2" valid_lft "$left" preferred_lft 0 || exit 1
   [ "$rounds" -ge 3 ] || { rounds=$((rounds + 1)); echo held; arping -q -U -c 1 -I "$2" "$1" </dev/null >/dev/null 2>&1 & }
 done`;
 

@@ -89,7 +89,8 @@ export class FloatingAddress {
         });
         if (script === undefined) await Promise.race([Promise.all(answers), sleep(RENEW_MS / 4)]);
         // The kernel counts whole seconds, so the address may be gone in the last one, and must then be checked and announced again.
-        if (claim.expiry(voters()) - now() < 1_000) {
+        // What the script already has still counts after a change of voters, whose first answers are yet to come.
+        if (Math.max(written, claim.expiry(voters())) - now() < 1_000) {
           if (script !== undefined || round >= ROUNDS_MAX) return;
         } else if (script === undefined) {
           const started = (script = await holdAddress(this.#platform, this.#address, device));

@@ -1,4 +1,5 @@
 /** Makes this node's listeners, names and floating addresses follow the directory. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Secrets } from '#agent/features/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -8,12 +9,14 @@ import type { Directory, Obstacles } from './directory.ts';
 import { serveDnsTcp, serveDnsUdp, type Zone } from './dns.ts';
 import { FloatingAddress } from './floating-address.ts';
 import { HttpProxy } from './http-proxy.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Listener, Listeners } from './listeners.ts';
 import { MulticastNames } from './multicast-names.ts';
 import { type Lan, Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
 import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from './publication.ts';
+import { Reachability } from './reachability.ts';
 
 export const [DNS_PORT, HTTP_PORT, HTTPS_PORT] = [53, 80, 443];
 
@@ -21,6 +24,7 @@ export class Gateway {
   readonly networks: Networks;
   readonly names: MulticastNames;
   readonly certificates: Certificates;
+  readonly reachability: Reachability;
   readonly listeners = new Listeners(() => this.sync());
   readonly pools = new Map<string, Pool>();
   readonly addresses = new Map<string, FloatingAddress>();
@@ -36,6 +40,7 @@ export class Gateway {
     this.#platform = platform;
     this.#directory = directory;
     this.networks = new Networks(platform.members, (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? []);
+    this.reachability = new Reachability(this.networks);
     this.names = new MulticastNames(() => `robonet=${platform.node.status().mesh?.id.slice(0, 16) ?? ''}`);
     this.certificates = new Certificates(
       platform,
@@ -71,7 +76,9 @@ export class Gateway {
     const online = this.#directory.online();
     const choice = (lan: Lan): Map<string, boolean> => {
       const neighbours = online.filter(({ node }) => node === self || lan.contains(this.networks.hostOf(node) || '0.0.0.0'));
-      return new Map(this.served.map((each) => [`${each.name}.local`, chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self]));
+      const isChosen = (each: Publication): boolean =>
+        chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self && !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
+      return new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
     };
     void health.loop('answering for names by multicast DNS').run(() => this.names.set(this.networks.lans, choice));
     this.#placeAddresses(self);
@@ -88,9 +95,12 @@ export class Gateway {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#directory.own = undefined;
+    // The others then take over its names and addresses at once. Without a quorum they do when they find it offline.
+    const withdrawn = Promise.race([this.report().catch(() => undefined), sleep(LIMITS.withdrawMs, undefined, { ref: false })]);
+    await Promise.all([withdrawn, this.names.close(), ...[...this.addresses.values()].map((address) => address.want(undefined))]);
     this.listeners.close();
     this.#http.close();
-    await Promise.all([this.names.close(), ...[...this.addresses.values()].map((address) => address.want(undefined))]);
   }
 
   #updatePools(): void {

@@ -1,6 +1,7 @@
 /** Forwards HTTP by host name. A request is repeated only if no backend has received it, or if it is a GET, HEAD or OPTIONS without a body. */
 import { Agent, type ClientRequest, createServer, type IncomingMessage, request as send, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool, Target } from './pool.ts';
 import { clientOf, limitConnect, splice } from './port-proxy.ts';
@@ -31,6 +32,7 @@ export class HttpProxy {
   }
 
   accept(socket: Socket): void {
+    collectBuffersEarly();
     this.#server.emit('connection', socket);
   }
 

@@ -15,5 +15,9 @@ export const INGRESS_LIMITS = {
   connectionsMax: 1_024,
   udpFlowsMax: 512,
   udpIdleMs: 30 * SECOND,
+  /** How often a proxy checks that it can reach the backends. */
+  reachMs: 5 * SECOND,
+  /** How long a stopping agent tries to tell the others that it is no proxy any more. */
+  withdrawMs: SECOND,
   retryMs: 10 * SECOND,
 } as const;

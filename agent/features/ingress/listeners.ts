@@ -46,6 +46,10 @@ export class Listeners {
     return this.#on(port, protocol).some(({ failure }) => failure === undefined);
   }
 
+  isOpening(port: number, protocol: Binding['protocol']): boolean {
+    return this.#on(port, protocol).some(({ bound, failure }) => bound === undefined && failure === undefined);
+  }
+
   failureOf(port: number, protocol: Binding['protocol']): string | undefined {
     return this.#on(port, protocol).find(({ failure }) => failure !== undefined)?.failure;
   }

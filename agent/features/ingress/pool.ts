@@ -24,6 +24,8 @@ export type Outcome = Error | 'again' | null;
 
 export class Pool {
   publication: Publication;
+  /** Attempts that failed so far. */
+  failureCount = 0;
   readonly #network: Network;
   readonly #open = new Map<string, Set<() => void>>();
   readonly #avoidedUntil = new Map<string, number>();
@@ -87,6 +89,7 @@ export class Pool {
   }
 
   avoid(node: string): void {
+    this.failureCount += 1;
     this.#avoidedUntil.set(node, performance.now() + AVOID_MS);
   }
 

@@ -8,6 +8,7 @@ import { HttpProxy } from './http-proxy.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
 import { publicationOf } from './publication.ts';
+import { Reachability } from './reachability.ts';
 
 async function listen(server) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -68,6 +69,19 @@ test('a GET that waits for a node without power moves on once that node is down'
   await once(silent, 'request');
   pool.abortWhere((node) => node === 'n1');
   expect(await answer).toBe('200 ok');
+});
+
+test('a healthy replica that refuses the proxy is reported after two checks, until it accepts', async () => {
+  const backend = createServer();
+  const { ask, pool } = await proxyFor([backend]);
+  const reachability = new Reachability({ hostOf: () => '127.0.0.1', nameOf: String });
+  const check = () => reachability.check([pool]).then(() => reachability.failureOf('web'));
+  expect(await check()).toBeUndefined();
+  backend.close();
+  expect(await ask()).toMatch(/^503/);
+  expect([await check(), await check()]).toEqual([undefined, expect.stringContaining('n0: connect ECONNREFUSED')]);
+  pool.update({ ...pool.publication, backends: [{ node: 'n0', state: 'healthy', http: await listen(createServer()) }] });
+  expect(await check()).toBeUndefined();
 });
 
 test('a response streams, and a drain waits for it while new requests go elsewhere', async () => {

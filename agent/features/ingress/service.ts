@@ -22,6 +22,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
   health.every('loading certificates', 2 * SECOND, () => gateway.certificates.refresh(gateway.served).then(sync));
   health.every('telling the mesh which names this node serves', SECOND, () => gateway.report().catch(ignoreLostQuorum));
+  health.every('checking that backends can be reached', LIMITS.reachMs, () => gateway.reachability.check([...gateway.pools.values()]));
   sync();
 
   return {

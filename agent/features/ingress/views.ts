@@ -17,7 +17,7 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
       hosts: [...hostsOf(publication)],
       links: linksOf(publication, gateway.certificates.isOn(publication)),
       node: node === undefined ? null : gateway.networks.nameOf(node),
-      problems: problemsOf(publication, directory, gateway).map(({ text }) => text),
+      problems: [...problemsOf(publication, directory, gateway), ...unreachable(publication, gateway)].map(({ text }) => text),
     };
   });
 }
@@ -45,7 +45,18 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
     if (why !== undefined)
       problems.push({ code: 'PROXY_LIMITED', severity: 'notice', subject: name, text: `it does not answer for ${name}.local: ${why}`, next });
   }
+  problems.push(...gateway.served.flatMap((each) => unreachable(each, gateway)));
   return [...problems, ...(directory.own === undefined ? [] : directory.publications().flatMap((each) => problemsOf(each, directory, gateway)))];
+}
+
+function unreachable({ name, service }: Publication, gateway: Gateway): Problem[] {
+  const failure = gateway.reachability.failureOf(name);
+  if (failure === undefined) return [];
+  const next =
+    service === null
+      ? `Start the program on that port, or run \`robonet name remove ${name}\`.`
+      : `Let service ${service} listen on all addresses (0.0.0.0), and open its port in the firewall of its node.`;
+  return [{ code: 'BACKEND_UNREACHABLE', severity: 'warning', subject: name, text: `its proxy cannot serve ${name}.local (${failure})`, next }];
 }
 
 function problemsOf(publication: Publication, directory: Directory, gateway: Gateway): Problem[] {
