@@ -54,6 +54,16 @@ export const contract = {
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },
+    'terminal.probe': {
+      summary: 'Whether a TCP port on the loopback address of a node accepts a connection.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, port }),
+      output: z.boolean(),
+    },
+  },
+  rpc: {
+    'terminal.probe': { summary: 'Whether a local TCP port accepts a connection.', access: 'work', input: z.object({ port }), output: z.boolean() },
   },
   streams: {
     'terminal.shell': {

@@ -11,7 +11,9 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './contract.ts';
 
 export async function forward(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -20,16 +22,18 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   const members = membersOf(await client.call('status', {}, { signal }));
   const services = members.some(({ name }) => name === target) ? [] : await client.call('services.list', {}, { signal });
   const service = services.find(({ name }) => name === target.replace(/^service\//, ''));
-  const member = service === undefined ? findMember(members, target) : undefined;
+  const member = service === undefined ? findTarget(members, services, target) : undefined;
   const [wanted, port] = portsOf(invocation.argument(1), service);
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`forward 127.0.0.1:${String(wanted)} to port ${String(port)} of ${target}`));
-
   const nodeNow = async (): Promise<string> => {
     const views = member === undefined ? await client.call('services.list', { name: service?.name }, { signal }) : [];
     const node = member?.aid ?? views[0]?.replicas.find(({ state }) => state === 'healthy')?.aid;
     if (node === undefined) throw new Fault(errors['RN-TERMINAL-001'], `${target} has no healthy replica`);
     return node;
   };
+  const isListening = await client.call('terminal.probe', { node: await nodeNow(), port }, { signal });
+  if (!isListening) output.complain(printable(`Nothing listens on port ${String(port)} of ${target} yet.`));
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`forward 127.0.0.1:${String(wanted)} to port ${String(port)} of ${target}`));
+
   const carry = async (socket: Socket): Promise<void> => {
     const closed = new AbortController();
     socket.on('error', () => socket.destroy()).once('close', () => closed.abort());
@@ -55,6 +59,19 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   if (!signal.aborted) await once(signal, 'abort');
   server.close();
   return undefined;
+}
+
+function findTarget(members: readonly NodeView[], services: readonly ServiceView[], target: string): NodeView {
+  try {
+    return findMember(members, target);
+  } catch (error) {
+    const near = nearest(
+      target.replace(/^service\//, ''),
+      [...members, ...services].map(({ name }) => name),
+    );
+    const text = printable(`no node or service is called '${target}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+    throw new Fault('RN-AGENT-019', text, { next: 'Run `robonet nodes` or `robonet service list`.', cause: error });
+  }
 }
 
 function portsOf(text: string | undefined, service: ServiceView | undefined): readonly [local: number, remote: number] {

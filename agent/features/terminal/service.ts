@@ -1,7 +1,7 @@
 /** The terminal feature inside the running agent. */
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal } from '#agent/platform/principal.ts';
@@ -21,13 +21,24 @@ case $USER:$SHELL in robonet-task:* | *: | */nologin | */false) SHELL=$(command 
 export SHELL; cd 2>/dev/null
 [ $# -gt 0 ] && exec "$@"; exec "$SHELL" -l`;
 
+/** A program that listens on `localhost` may have only the IPv6 address. */
+const LOOPBACK = [
+  { address: '127.0.0.1', family: 4 },
+  { address: '::1', family: 6 },
+];
+
+function connectLocally(port: number, signal: AbortSignal): Socket {
+  const options = { port, signal, allowHalfOpen: true, noDelay: true, autoSelectFamily: true };
+  return connect({ ...options, host: 'localhost', lookup: (_host, _options, found) => process.nextTick(found, null, LOOPBACK) });
+}
+
 export function start(platform: Platform): Service<'terminal'> {
-  const { workloads, authority, members, clock } = platform;
+  const { workloads, authority, clock } = platform;
   /** By the digest of a token that only the requester has. */
   const grants = new Map<string, { readonly user: string; readonly from: string; readonly until: number }>();
   const recordedAt = new Map<string, number>();
   const open = { shells: 0, connections: 0 };
-  const refused = (text: string): Fault => new Fault(errors['RN-TERMINAL-001'], `${members.self().name}: ${text}`);
+  const refused = (text: string): Fault => new Fault(errors['RN-TERMINAL-001'], text);
   const admit = (kind: keyof typeof open, max: number): void => {
     const refusal = workloads.refusal();
     if (refusal !== null) throw refused(refusal);
@@ -46,6 +57,19 @@ export function start(platform: Platform): Service<'terminal'> {
         platform.as(principal).streams.open(node, 'terminal.shell', shell, { signal, upload: readTerminalInput(body) }),
       'terminal.forward': ({ node, port }, { principal, signal, body }) =>
         platform.as(principal).streams.open(node, 'terminal.connect', { port }, { signal, upload: body }),
+      'terminal.probe': ({ node, port }, { principal, signal }) => platform.as(principal).rpc.call(node, 'terminal.probe', { port }, { signal }),
+    },
+    rpc: {
+      'terminal.probe': ({ port }, { signal }) => {
+        admit('connections', CONNECTIONS_MAX);
+        const socket = connectLocally(port, signal);
+        return once(socket, 'connect')
+          .then(
+            () => true,
+            () => false,
+          )
+          .finally(() => socket.destroy());
+      },
     },
     streams: {
       async *'terminal.shell'({ command, term, token, ...size }, { from, principal, signal, upload }) {
@@ -76,7 +100,7 @@ export function start(platform: Platform): Service<'terminal'> {
       },
       async *'terminal.connect'({ port }, { principal, signal, upload }) {
         admit('connections', CONNECTIONS_MAX);
-        const socket = connect({ host: '127.0.0.1', port, signal, allowHalfOpen: true, noDelay: true });
+        const socket = connectLocally(port, signal);
         open.connections += 1;
         try {
           await once(socket, 'connect').catch(() => Promise.reject(refused(`nothing listens on port ${String(port)}`)));
