@@ -6,7 +6,7 @@ import { ACTIONS } from './registry.ts';
 export const actions: Feature = {
   name: 'actions',
   requires: ['approvals', 'files', 'status'],
-  exports: ['act-command.ts', 'errands.ts', 'file-command.ts', 'order.ts', 'orderable.ts', 'registry.ts'],
+  exports: ['act-command.ts', 'bundle.ts', 'errands.ts', 'file-command.ts', 'order.ts', 'orderable.ts', 'placing.ts', 'registry.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -15,8 +15,8 @@ const PATH = /^(?:\/[^/\p{Cc}\\]+)+$/u;
 
 const BUNDLE_MODE = /^(?:files|folder:(?!\.\.?$)[^/\p{Cc}]*)$/u;
 
-/** `install_file DIGEST MODE HOW COMMAND...` writes the output of the command to `$place`. */
-const FUNCTIONS = `
+/** `install_file DIGEST MODE HOW COMMAND...` writes the output of the command to `$place`. `$forced_owner` and `$forced_rights` override those that it had. */
+export const PLACING_FUNCTIONS = `
 no() { printf '%s\\n' "$*"; exit 3; }
 enter() {
   path=$1; dir=\${path%/*}; dir=\${dir:-/}; place=./\${path##*/}
@@ -30,6 +30,7 @@ expect_folder() { test ! -e "$place" || test -d "$place" || no "$path is not a f
 install_file() {
   digest=$1; rights=$2; how=$3; owner=; shift 3
   if test -e "$place"; then owner=$(stat -c %u:%g -- "$place") && rights=$(stat -c %a -- "$place") || exit 4; fi
+  owner=\${forced_owner:-$owner}; rights=\${forced_rights:-$rights}
   new=$(mktemp -u ./.robonet-XXXXXXXX) && umask 077 && set -C && exec 9>"$new" || exit 4
   trap 'rm -f -- "$new"' EXIT
   file=/proc/$$/fd/9
@@ -42,7 +43,7 @@ install_file() {
 }`;
 
 /** Both scripts take PATH MODE to check the target, and also UPLOAD DIGEST HOW to write it. */
-const FILE_SCRIPT = `${FUNCTIONS}
+const FILE_SCRIPT = `${PLACING_FUNCTIONS}
 enter "$1"; expect_file
 if test $# = 2; then
   if test -e "$place"; then echo "replaces $path ($(stat -c %s -- "$place") bytes)"; else echo "creates $path"; fi
@@ -50,7 +51,7 @@ if test $# = 2; then
 fi
 install_file "$4" "$2" "$5" cat -- "$3"`;
 
-const BUNDLE_SCRIPT = `${FUNCTIONS}
+const BUNDLE_SCRIPT = `${PLACING_FUNCTIONS}
 root=$1
 case $2 in
   files) test -d "$root" || no "there is no folder $root";;

@@ -90,3 +90,41 @@ test("a feature's settings are read nested or dotted", () => {
   for (const text of ['settings: {web.port: 81}', 'settings: {web: {port: "81"}}'])
     expect(readMeshFile(text, catalog).edits).toEqual([{ key: 'web.port', value: 81 }]);
 });
+
+test('workflows are saved once, and pruned only by a file that has the section', async () => {
+  const saved = async () => (await mesh.agents[0].client.call('workflows.list', {})).workflows.map(({ name }) => name);
+  const write = (word) => writeFileSync(join(mesh.folder, 'report.yaml'), `name: report\nsteps:\n  say: {run: echo ${word}}\n`);
+  write('one');
+  expect(await apply('workflows: report.yaml', '--yes')).toMatchObject({ code: 0, out: 'workflow report: save\n' });
+  expect((await apply('workflows: [report.yaml]')).out).toBe('The mesh matches the file.\n');
+  write('two');
+  expect((await apply('workflows: [report.yaml]', '--dry-run')).out).toContain('workflow report: save a new version');
+  await apply('settings: {tasks_per_user: 8}', '--prune', '--yes');
+  expect(await saved()).toEqual(['report']);
+  await apply('settings: {tasks_per_user: 8}\nworkflows: []', '--prune', '--yes');
+  expect(await saved()).toEqual([]);
+});
+
+test('packages and files are read in their short and long forms', () => {
+  const text = `packages: [curl, {install: nut, on: a}]
+files:
+  /etc/motd: {content: hello, mode: 0640, restart: ssh}
+  /etc/ups.conf: [{source: a.conf, on: a, mode: 600}, {source: b.conf, needs: room=attic}]`;
+  expect(readMeshFile(text, [])).toMatchObject({
+    packages: [{ install: ['curl'] }, { install: ['nut'], on: ['a'] }],
+    files: [{ path: '/etc/motd', mode: '0640', restart: ['ssh'] }, { on: ['a'], mode: '0600' }, { needs: 'room=attic' }],
+  });
+});
+
+test.each([
+  ['packages: [vim-]', /:1:\d+: packages.0/],
+  ['files:\n  etc/motd: {content: x}', /:2:\d+: .*absolute paths/],
+  ['files:\n  /etc/motd: {mode: 644}', /`source` or `content`/],
+  ['files:\n  /etc/motd: {source: absent}', /absent/],
+  ['files:\n  /etc/motd: [{content: x}, {content: y, on: b}]', /two entries of \/etc\/motd apply to b/],
+  ['packages: [{install: vim, on: bb}]', /'bb'/],
+  ['workflows: [absent.yaml]', /absent.yaml cannot be read/],
+])('a mistake in packages, files or workflows is refused: %j', async (text, message) => {
+  const { code, err } = await apply(text, '--yes');
+  expect([code > 0, err]).toEqual([true, expect.stringMatching(message)]);
+});

@@ -1,4 +1,4 @@
-/** The file of `robonet apply`, read into configuration edits and service definitions. */
+/** The file of `robonet apply`, read into configuration edits, definitions and paths. */
 import * as z from 'zod';
 import type { Setting } from '#agent/features/config/catalog.ts';
 import type { ChangeRequest } from '#agent/features/config/contract.ts';
@@ -12,10 +12,13 @@ import { readSettings } from '#core/node/user-files/read-settings.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
+import { filesSection, type MachineSections, packagesSection } from './machine-sections.ts';
 
 type Edit = ChangeRequest['edits'][number];
 
-export interface MeshFile {
+export interface MeshFile extends MachineSections {
+  /** Undefined without that section. */
+  readonly workflows: readonly string[] | undefined;
   readonly apps: ReadonlyMap<string, z.infer<typeof app>>;
   readonly edits: readonly Edit[];
   readonly services: ReadonlyMap<string, { readonly spec: ServiceSpec; readonly envFiles: readonly string[] }>;
@@ -114,6 +117,9 @@ export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFil
     nodes: z.record(z.string(), layer('name')).optional().describe('settings under node names'),
     services: z.record(serviceName, service).optional().describe('services under names of lowercase letters, digits and dashes'),
     apps: z.record(serviceName, app).optional().describe('Compose files or their folders, under names of lowercase letters, digits and dashes'),
+    workflows: paths.optional().describe('a list of workflow files, relative to this file'),
+    packages: packagesSection.optional(),
+    files: filesSection.optional(),
   });
   // Settings are stored as typed, without the schema's defaults.
   let typed: unknown;
@@ -126,6 +132,9 @@ export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFil
       ...entriesOf(labels).flatMap(([label, values]) => editsOf(values).map((edit) => ({ ...edit, label }))),
       ...entriesOf(nodes).flatMap(([node, values]) => editsOf(values).map((edit) => ({ ...edit, node }))),
     ],
+    workflows: reading.settings.workflows,
+    packages: reading.settings.packages ?? [],
+    files: reading.settings.files ?? [],
     apps: new Map(Object.entries(reading.settings.apps ?? {})),
     services: new Map(Object.entries(reading.settings.services ?? {})),
   };
