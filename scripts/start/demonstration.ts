@@ -1,6 +1,6 @@
 /**
- * The demonstration itself, inside the throw-away namespace: a LAN of blank machines becomes a mesh. It prints no result
- * of its own; everything shown comes from the programs, and a program that fails ends it with that program's exit code.
+ * The demonstration itself, inside the throw-away namespace: a LAN of blank machines becomes a mesh. Apart from the times
+ * that it measures, every result comes from the programs, and a program that fails ends it with that program's exit code.
  */
 import { parseArgs } from 'node:util';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -9,8 +9,11 @@ import { Lab } from '#test/lan/lab/lab.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { statusOf } from '#test/lan/stage/documents.ts';
 import { serveUi } from '#test/lan/stage/ui.ts';
+import { cutPowerOfApp, deployApp, missingForFailover, startSurroundings, type Surroundings } from './app.ts';
 import { enableControllers, startHosts, USER } from './hosts.ts';
-import { note, perform, step, strong } from './screen.ts';
+import { note, perform, show, step, strong } from './screen.ts';
+
+const PATIENCE = { withinMs: 120_000, everyMs: 500 };
 
 const { values } = parseArgs({
   options: { keep: { type: 'boolean', default: false }, choose: { type: 'boolean', default: false }, socket: { type: 'string' }, port: { type: 'string' } },
@@ -26,20 +29,25 @@ await demonstrate();
 process.exit(EXIT.ok);
 
 async function demonstrate(): Promise<void> {
-  step(2, 'Starting a virtual LAN: a laptop, four blank Pis and two other hosts');
-  const { laptop, pis } = await startHosts(await Lab.up(note));
+  step(2, 'Starting a virtual LAN: a laptop, four Pis with Podman, and two other hosts');
+  const lab = await Lab.up(note);
+  const { laptop, pis } = await startHosts(lab);
 
   step(3, 'Creating a mesh and provisioning the Pis');
   await show(laptop, 'sudo', 'robonet', 'init', 'home');
   await show(laptop, 'provision', '--scan', '--user', USER, '--accept-new', ...(values.choose && process.stdin.isTTY ? [] : ['--yes']));
   const members = pis.filter((host) => host.has('/usr/local/bin/robonet'));
   const [pi] = members;
+  const surroundings = members.length >= 3 ? startSurroundings(lab) : undefined;
 
   step(4, 'Running a command everywhere, and asking a question');
   await show(laptop, 'robonet', 'run', '--all', '--', 'hostname');
   await show(laptop, 'robonet', 'do', 'how much memory is free?');
   if (pi !== undefined) await copyFile(pi, laptop);
-  if (pi !== undefined && members.length >= 3) await switchOff(laptop, pi);
+  if (pi !== undefined && surroundings !== undefined) {
+    await runApp(laptop, members, await surroundings);
+    await switchOff(laptop, pi);
+  } else note('The app and the power cuts need three Pis, so they are left out.');
 
   process.stdout.write(`\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`);
   if (!values.keep) return;
@@ -65,23 +73,42 @@ async function copyFile(pi: Host, laptop: Host): Promise<void> {
   await show(laptop, 'sha256sum', '--check', 'video.sha256');
 }
 
+async function runApp(laptop: Host, pis: readonly Host[], surroundings: Surroundings): Promise<void> {
+  step(6, 'Deploying a Compose app with PostgreSQL, and writing a record from a phone');
+  await deployApp(laptop, surroundings);
+  await awaitVoters(laptop);
+
+  step(7, "Cutting the power of the app's node, with the registry off");
+  const missing = missingForFailover();
+  if (missing !== undefined) return note(`Left out: this computer's kernel offers no ${missing}, so the Pis cannot keep copies of the app's volume.`);
+  const pi = await cutPowerOfApp(laptop, pis, surroundings);
+  await pi.powerOn().then(() => enableControllers(pi));
+  for (const host of [laptop, pi])
+    await waitFor(`${pi.name} is back`, PATIENCE, async () => {
+      const { state, nodes } = await statusOf(host);
+      return state === 'member' && nodes.every(({ liveness }) => liveness === 'up');
+    });
+  note(`${pi.name} has power again.`);
+}
+
+async function awaitVoters(observer: Host): Promise<void> {
+  await waitFor('three voters are online', PATIENCE, async () => {
+    const { nodes } = await statusOf(observer);
+    return nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length >= 3;
+  });
+}
+
 async function switchOff(laptop: Host, pi: Host): Promise<void> {
-  step(6, 'Switching the laptop off: the Pis still make decisions');
-  const patience = { withinMs: 120_000, everyMs: 500 };
-  await waitFor('the mesh has three voters', patience, async () => (await statusOf(pi)).nodes.filter(({ voter }) => voter).length >= 3);
+  step(8, 'Switching the laptop off: the Pis still make decisions');
+  await awaitVoters(pi);
   await laptop.powerCut();
-  await waitFor('a Pi leads and sees the laptop offline', patience, async () => {
+  await waitFor('a Pi leads and sees the laptop offline', PATIENCE, async () => {
     const { mesh, nodes } = await statusOf(pi);
     return (mesh?.leader ?? laptop.name) !== laptop.name && nodes.some(({ name, liveness }) => name === laptop.name && liveness === 'down');
   });
   await show(pi, 'robonet', 'kv', 'put', 'garden/pump', 'on');
   // `status` exits with 1 while a node is offline.
   await perform(pi, ['robonet', 'status']);
-}
-
-async function show(host: Host, ...argv: readonly string[]): Promise<void> {
-  const code = await perform(host, argv);
-  if (code !== EXIT.ok) process.exit(code);
 }
 
 /** Leaves the LAN up: a shell on the laptop, or without a terminal until a signal comes. */

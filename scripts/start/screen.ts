@@ -3,6 +3,7 @@
  * typed, and the programs on the real terminal when there is one.
  */
 import { spawn } from 'node:child_process';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { USER } from './hosts.ts';
 
@@ -33,6 +34,12 @@ export async function perform(host: Host, argv: readonly string[], options: { re
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(code ?? (signal === 'SIGINT' ? 130 : 1)));
   });
+}
+
+/** Like `perform`, but a failure ends the demonstration with the command's exit code. */
+export async function show(host: Host, ...argv: readonly string[]): Promise<void> {
+  const code = await perform(host, argv);
+  if (code !== EXIT.ok) process.exit(code);
 }
 
 /** Bold on a terminal. */

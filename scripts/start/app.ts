@@ -1,0 +1,84 @@
+/** The demonstration's app: the example Compose file, a record written by name, and a power cut of the app's node. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { appsTree } from '#test/lan/lab/base-tree.ts';
+import { debianImages } from '#test/lan/lab/debian-images.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import type { Lab } from '#test/lan/lab/lab.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { robonetOk } from '#test/lan/stage/documents.ts';
+import { startRegistry } from '#test/lan/stage/registry.ts';
+import { USER } from './hosts.ts';
+import { note, show, strong } from './screen.ts';
+
+const EXAMPLE = join(import.meta.dirname, '../../docs/examples/feeds/compose.yaml');
+const PASSWORD = 'demonstration';
+const CURL = ['curl', '-fsS', '-u', `admin:${PASSWORD}`, 'http://feeds.local/v1/categories'];
+const STANDBY_AGE_MS_MAX = 60_000;
+
+export interface Surroundings {
+  /** Has curl and avahi, and nothing of roboNet. */
+  readonly phone: Host;
+  readonly nas: Host;
+  /** The registry on `nas`. */
+  readonly registry: string;
+}
+
+interface Volume {
+  readonly holder: string;
+  readonly copies: readonly { readonly ageMs: number | null }[];
+}
+
+/** Call it after the scan, which would provision these hosts too. */
+export async function startSurroundings(lab: Lab): Promise<Surroundings> {
+  const phone = await lab.addHost({ name: 'phone', base: await appsTree() });
+  const nas = await lab.addHost({ name: 'nas', kind: 'full', programs: { 'docker-registry': '/usr/bin/docker-registry' } });
+  const [registry, images] = await Promise.all([startRegistry(nas), debianImages()]);
+  await registry.push(await readFile(images.miniflux), 'miniflux/miniflux:latest');
+  await registry.push(await readFile(images.postgres), 'library/postgres:17-alpine');
+  return { phone, nas, registry: registry.address };
+}
+
+export async function deployApp(laptop: Host, { phone, registry }: Surroundings): Promise<void> {
+  const env = `REGISTRY=${registry}\nDB_PASSWORD=${PASSWORD}\nADMIN_PASSWORD=${PASSWORD}\n`;
+  for (const [name, stdin] of Object.entries({ 'compose.yaml': await readFile(EXAMPLE, 'utf8'), '.env': env }))
+    await laptop.check(['sh', '-c', 'cd && mkdir -p feeds && cat >"feeds/$0"', name], { user: USER, stdin });
+  await show(laptop, 'robonet', 'config', 'set', 'images.insecure', registry);
+  await show(laptop, 'robonet', 'app', 'up', 'feeds', '--yes');
+  await served(phone);
+  await show(phone, ...CURL, '-w', '\\n', '-d', '{"title":"Written before the power cut"}');
+}
+
+/** Why this computer's kernel cannot give the Pis replicated volumes, or undefined. */
+export function missingForFailover(): string | undefined {
+  if (!existsSync('/dev/loop-control')) return 'loop devices';
+  return existsSync('/dev/btrfs-control') || existsSync('/sys/fs/btrfs') ? undefined : 'btrfs';
+}
+
+/** Returns the Pi that is off. */
+export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone, nas }: Surroundings): Promise<Host> {
+  const writtenAt = performance.now();
+  const { value: holder, elapsedMs } = await waitFor('a standby has the record', { withinMs: 180_000, everyMs: 1_000 }, async () => {
+    const waitedMs = Math.min(performance.now() - writtenAt, STANDBY_AGE_MS_MAX);
+    const [volume] = (await robonetOk<{ volumes: readonly Volume[] }>(laptop, ['volume', 'show', 'feeds'])).volumes;
+    const isCopied = volume !== undefined && volume.copies.length > 0 && volume.copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
+    return isCopied && pis.find(({ name }) => name === volume.holder);
+  });
+  note(`Replication is asynchronous: after ${seconds(elapsedMs)}, another Pi has the record. The registry and ${holder.name} now lose power.`);
+  await nas.powerCut();
+  const cutAt = performance.now();
+  await holder.powerCut();
+  await served(phone);
+  note(strong(`http://feeds.local answers again ${seconds(performance.now() - cutAt)} after the power cut.`));
+  await show(phone, ...CURL, '-w', '\\n');
+  return holder;
+}
+
+async function served(phone: Host): Promise<void> {
+  await waitFor('feeds.local answers', { withinMs: 180_000, everyMs: 250 }, () => phone.check([...CURL, '--max-time', '2']));
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)} s`;
+}
