@@ -19,7 +19,7 @@ dpkg-query -W -f '\${db:Status-Status} \${Package}, \${Provides}\\n' | sed -n 's
 /** dpkg first finishes an installation that was interrupted. A package list that cannot be refreshed may still do. needrestart would restart the agent. */
 const INSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C.UTF-8; exec >/dev/null </dev/null
 dpkg --force-confdef --force-confold --configure -a
-apt-get -q update
+apt-get -q update 2>&1
 apt-get -q -y -o DPkg::Lock::Timeout=600 -o APT::Cmd::Pattern-Only=true -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold install --no-remove -- "$@"`;
 
 /** Prints one line for each path: `absent`, `is DIGEST MODE USER UID GROUP GID`, or why it cannot be written. */
@@ -66,7 +66,7 @@ export function start(platform: Platform): Service<'apply'> {
     const [code, output, errors] = await Promise.all([run.exited, text(run.stdout), text(run.stderr)]);
     if (code === 0) return output;
     const lines = `${output}${errors}`.trim().split('\n');
-    throw new Fault('RN-ACT-003', `${name}: ${(lines.findLast((line) => line.startsWith('E:')) ?? lines.at(-1)) || run.describeExit()}`);
+    throw new Fault('RN-ACT-003', `${name}: ${(lines.find((line) => line.startsWith('E:')) ?? lines.at(-1)) || run.describeExit()}`);
   };
 
   const missingOf = async (packages: readonly string[]): Promise<string[]> => {
