@@ -81,7 +81,11 @@ test('a changed file is put back, and a package that does not exist fails', asyn
 test('a replacement with the old name gets everything from the same file', async () => {
   await lan.host('old').powerCut();
   await provision('new');
-  const advice = async () => /robonet node close attic --replaced-by [\w-]+/.exec(await apply('--dry-run || true'))?.[0];
+  const advice = async () => {
+    const output = await sh('laptop', 'robonet apply mesh.yaml --dry-run 2>&1 || true');
+    expect(output).toContain('--replaced-by');
+    return /robonet node close attic --replaced-by [\w-]+/.exec(output)[0];
+  };
   await sh('laptop', (await waitFor('apply names the replacement', { withinMs: 60_000, everyMs: 1_000 }, advice)).value);
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic']);
   await apply();

@@ -41,9 +41,11 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
   const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
   const client = clientFor(invocation);
   const prune = invocation.flag('prune');
+  // First, because an offline node may also fail the later checks.
+  const machines = await planMachines(client, file, folder, context);
+  for (const line of machines.unchecked) output.complain(`Packages and files are left as they are on ${line}`);
   const settings = await previewChange(invocation, context, { edits: file.edits, prune });
   const changesSettings = settings.version !== undefined;
-  const machines = await planMachines(client, file, folder, context);
   const installs = machines.plans.some(({ packages }) => packages.length > 0);
   /** Labels and packages decide which nodes can run what. */
   const changesNodes = changesSettings || installs;
@@ -81,7 +83,6 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
     ...workflows.map(({ name, change }) => printable(`workflow ${name}: ${WORKFLOW_VERBS[change]}`)),
     ...removals.map((name) => `service ${name}: stop and remove`),
   ];
-  for (const line of machines.unchecked) output.complain(`Packages and files are left as they are on ${line}`);
   if (invocation.flag('dryRun')) return sayWould(context, ...(changes.length === 0 ? ['change nothing'] : changes.map((line) => `apply ${line}`)));
   output.line(
     ...(changes.length === 0 ? [machines.unchecked.length === 0 ? 'The mesh matches the file.' : 'The rest of the mesh matches the file.'] : changes),
