@@ -48,7 +48,6 @@ export const suites: Readonly<Record<string, Suite>> = {
   'volumes-pgbench': async (options) => (await import('./volumes/run.ts')).runPgbench(options),
   'volumes-cost': async (options) => (await import('./volumes/run.ts')).runCost(options),
   ingress: async (options) => (await import('./ingress/run.ts')).run(options),
-  'ingress-fencing': async (options) => (await import('./ingress/run.ts')).runFencing(options),
   workflows: async (options) => (await import('./workflows/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),

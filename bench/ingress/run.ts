@@ -3,7 +3,6 @@ import { measuredInLab } from '#bench/in-lab.ts';
 import { median } from '#bench/statistics.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import { condaProgram } from '#scripts/toolchain/conda.ts';
-import type { Fencing } from './fencing.ts';
 import type { Figures } from './inside.ts';
 
 const PARTS = ['throughput', 'load', 'takeover'];
@@ -28,14 +27,4 @@ export async function run({ brief, rounds, files }: SuiteOptions): Promise<Suite
       ),
   ];
   return { figures, table: lines.join('\n') };
-}
-
-export async function runFencing({ brief }: SuiteOptions): Promise<SuiteResult> {
-  const figures = (await measuredInLab('bench/ingress/fencing.ts', brief ? '4' : '100')) as Fencing;
-  const { faults, takeovers, overlaps, gapMsMin } = figures;
-  const counts = Object.entries(faults).map(([kind, count]) => `${kind} ${String(count)}`);
-  return {
-    figures,
-    table: `Two holders of one address: ${String(overlaps)} times (${counts.join(', ')}); ${String(takeovers)} takeovers, shortest gap ${String(gapMsMin)} ms`,
-  };
 }
