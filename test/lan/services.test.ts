@@ -86,13 +86,14 @@ test('data that a drain leaves behind is named until it is dismissed', async () 
 });
 
 test('after a power cut of all nodes, a service waits for the node that has its data', async () => {
-  await sh('robonet service stop ledger; robonet node drain pi --undo; robonet node drain box --undo');
+  await sh('robonet node drain pi --undo; robonet node drain box --undo');
   await sh(`robonet service run diary --on pi -- sh -c 'date >> data; exec sleep 600'; robonet service update diary --on pi --on box`);
   await eventually('robonet node forget pi --dry-run 2>&1 | grep diary');
-  await sh('robonet agent stop');
+  for (const host of ['laptop', 'box']) await sh('robonet agent stop', host);
   await lan.host('pi').powerCut();
+  for (const host of ['laptop', 'box']) await sh('robonet agent start', host);
   // Longer than the wait for a node without data.
-  await sh('robonet agent start; sleep 25');
+  await sh('sleep 25');
   expect((await serviceOf('diary')).replicas).toMatchObject([{ node: 'pi', state: 'unreachable' }]);
   await lan.host('pi').powerOn();
   await eventually('robonet service list diary --check');
