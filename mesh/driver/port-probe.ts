@@ -15,7 +15,7 @@ export type PortAnswer = OfflineReason | 'closed' | 'open' | 'unreachable';
 export const SILENT_CLIENT_MS: Millis = 150;
 const PROBE_MS: Millis = 600;
 
-const lineOf = (reason: OfflineReason): string => `robonet offline ${reason}\n`;
+const lineOf = (reason: OfflineReason): string => `offline: ${reason}\n`;
 
 export function giveReason(connection: Connection, reason: OfflineReason): void {
   connection.write(Buffer.from(lineOf(reason)));
