@@ -38,6 +38,16 @@ export interface Eligibility {
 /** An action, such as a reboot, is most needed on a node that is drained, unwell or distrusted. */
 const isMaintenance = (kind: WorkloadKind): boolean => kind === 'action';
 
+/** Its rights were taken away, as opposed to not yet earned. */
+export function isSuspended({ access, role }: NodeView): boolean {
+  return access?.suspended != null || role === 'quarantine';
+}
+
+/** A node cannot know how much trust it has earned with the others. */
+function mayHost(node: NodeView): boolean {
+  return node.access?.rights.host !== false || (node.self && node.role === 'member' && !isSuspended(node));
+}
+
 /** A node as the routing engine sees it for one kind of workload. */
 export function factsFor(node: NodeView, kind: WorkloadKind): NodeFacts {
   const facts = factsOf(node);
@@ -49,7 +59,7 @@ export function eligibility(node: NodeView, { kind = 'service', on, needs, prohi
   const terms = parseTerms(needs);
   const facts = factsFor(node, kind);
   const prohibitions = [
-    ...(node.access?.rights.host === false && !isMaintenance(kind) ? [`may not run work; see \`robonet node ${node.name}\``] : []),
+    ...(!mayHost(node) && !isMaintenance(kind) ? [`may not run work; see \`robonet node ${node.name}\``] : []),
     ...(terms.kind === 'problem' ? [] : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(facts) ?? []) : []))),
     ...given,
   ];

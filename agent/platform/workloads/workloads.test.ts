@@ -49,6 +49,12 @@ describe('eligibility', () => {
     expect(obstacles).toEqual(prohibitions);
   });
 
+  test('a node does not rule itself out for trust that only the others know of', () => {
+    const prohibitionsOf = (suspended) =>
+      eligibility({ ...node, self: true, role: 'member', access: { rights: { host: false }, suspended } }, any).prohibitions;
+    expect([prohibitionsOf(null), prohibitionsOf('token-reused')]).toEqual([[], [expect.stringContaining('may not run work')]]);
+  });
+
   test('an action reaches a drained and distrusted node, but not one that is offline or cannot act', () => {
     const unwell = { ...node, access: { rights: { host: false } }, capabilities: { ...capabilities, drain: 'tasks' } };
     const obstaclesOf = (change) => eligibility({ ...unwell, ...change }, { ...any, kind: 'action' }).obstacles;
