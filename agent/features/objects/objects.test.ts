@@ -115,12 +115,13 @@ test('a file that changes during the upload is refused', async () => {
   expect(await a.client.call('objects.stat', { name: 'growing' })).toBeNull();
 });
 
-test('a download resumes from its partial file', async () => {
+test('a download resumes in its partial file, and replaces wrong bytes there', async () => {
   const { version } = await put(a, 'resumed', 'hello world');
   file(`resume/.robonet-${version}.part`, 'HELLO');
+  const { ino } = statSync(path(`resume/.robonet-${version}.part`));
   await store(b, 'get', 'resumed', path('resume'));
   expect(readdirSync(path('resume'))).toEqual(['resumed']);
-  expect(readFileSync(path('resume/resumed'), 'utf8')).toBe('HELLO world');
+  expect([statSync(path('resume/resumed')).ino, readFileSync(path('resume/resumed'), 'utf8')]).toEqual([ino, 'hello world']);
 });
 
 test('versions are restored, and purging frees their chunks', async () => {
