@@ -31,9 +31,8 @@ export interface FuzzReport {
 
 /** A failing input is made smaller for so long. */
 const SHRINK_MS = 3_000;
-/** A batch takes about so long; reading the coverage costs about a millisecond. */
-const BATCH_MS = 15;
-const BATCH_INPUTS_MAX = 1_024;
+/** A fixed count, so that a seed gives the same search on any machine. Reading the coverage costs about a millisecond per batch. */
+const BATCH_INPUTS = 256;
 /** So many of the newest finds count as newcomers. */
 const NEWS = 8;
 /** What one batch may allocate beyond a fixed share per byte of input: far above any honest parser, far below a claimed length of gigabytes. */
@@ -75,11 +74,10 @@ class Search {
   }
 
   #batch(): void {
-    const began = performance.now();
     const inputs: Uint8Array[] = [];
     const before = memoryInUse();
     let bytes = 0;
-    while (inputs.length < BATCH_INPUTS_MAX && this.#finding === null && performance.now() - began < BATCH_MS) {
+    while (inputs.length < BATCH_INPUTS && this.#finding === null) {
       const input = this.#next();
       inputs.push(input);
       bytes += input.length;
