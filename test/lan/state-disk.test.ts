@@ -130,7 +130,7 @@ test('P-8 a folder or a link in the place of a state file: not started, exit 78,
   const place = async (name: string, script: string): Promise<void> => {
     await box.check(['sh', '-c', `cd ${STATE}; ${script}`, 'place', name]);
   };
-  // Each kind of file and each kind of stand-in once; every pair of them is test/damage.test.ts's.
+  // Each kind of file and each kind of stand-in once; every pair of them is test/damage.long.test.ts's.
   for (const [name, stand] of [
     ['identity', 'mkdir "$1"'],
     ['incarnation.a', `ln -s "${KEPT}/$1" "$1"`],
