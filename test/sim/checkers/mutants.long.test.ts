@@ -1,4 +1,4 @@
-/** Checkers of whole nodes see a product that is broken in one place (../broken-source.ts). Over the whole one the stories are played in story/play.long.test.ts. */
+/** Checkers of whole nodes see a product that is broken in one place (../broken-source.ts). ../story/play.long.test.ts plays the stories on the whole one. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { loadBroken, type SourceChange } from '../broken-source.ts';
