@@ -13,8 +13,14 @@ export interface Check {
   readonly hint: string;
 }
 
-/** All static checks. */
+/** All static checks. The formatter is slow and uses one processor, so it starts first. */
 export const checks: readonly Check[] = [
+  {
+    name: 'format',
+    tool: 'prettier/bin/prettier.cjs',
+    words: ['--check', '--log-level', 'warn', '--cache', '--cache-strategy', 'content', '.'],
+    hint: 'run: npm run check -- --fix',
+  },
   { name: 'types', tool: 'typescript/bin/tsc', words: ['-p', 'tsconfig.source.json'], hint: 'types do not fit' },
   {
     name: 'pure types',
@@ -24,12 +30,6 @@ export const checks: readonly Check[] = [
   },
   { name: 'page types', tool: 'typescript/bin/tsc', words: ['-p', 'agent/features/ui/page'], hint: 'types of the browser code do not fit' },
   { name: 'lint', tool: 'oxlint/bin/oxlint', words: ['--type-aware', '--deny-warnings'], hint: 'the messages say what to do instead' },
-  {
-    name: 'format',
-    tool: 'prettier/bin/prettier.cjs',
-    words: ['--check', '--log-level', 'warn', '--cache', '--cache-strategy', 'content', '.'],
-    hint: 'run: npm run check -- --fix',
-  },
   { name: 'dead code', tool: 'knip/bin/knip.js', words: ['--no-progress'], hint: 'remove what nothing uses, or stop exporting it' },
 ];
 

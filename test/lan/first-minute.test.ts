@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runCommand } from '../lab/command.ts';
-import { record } from '../lab/report.ts';
+import { runCommand } from './lab/command.ts';
+import { record } from './lab/report.ts';
 
-const SCRIPTS = join(import.meta.dirname, '../../../scripts');
+const SCRIPTS = join(import.meta.dirname, '../../scripts');
 const pis = ['pi-kitchen', 'pi-attic', 'pi-shed', 'pi-garage'];
 
 test('npm start: a normal user provisions four Pis, deploys an app that survives a power cut, and switches the laptop off', { timeout: 600_000 }, async () => {
