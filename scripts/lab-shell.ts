@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { appsTree, cloudInitTree, speechTree } from '#test/lan/lab/base-tree.ts';
+import { debianImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 import { podmanPackages } from '#test/lan/stage/podman-packages.ts';
 
@@ -14,6 +15,6 @@ if (argv.length === 0) {
   process.exitCode = 64;
 } else {
   // The full LAN suite needs these, and there is no package mirror inside.
-  if (argv.includes('lan*') && process.getuid?.() === 0) for (const tree of [appsTree, cloudInitTree, speechTree, podmanPackages]) await tree();
+  if (argv.includes('lan*') && process.getuid?.() === 0) for (const tree of [appsTree, cloudInitTree, speechTree, podmanPackages, debianImages]) await tree();
   process.exitCode = await runOuterNamespace(argv, spawn);
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { nearest } from '#core/terminal/suggest.ts';
+import { debianImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 import { forwardPage } from './start/forward-page.ts';
 
@@ -39,6 +40,8 @@ async function main(words: readonly string[]): Promise<number> {
   const build = await buildExecutables();
   if (build !== EXIT.ok) return build;
   process.stdout.write(`  built in ${((performance.now() - startedAt) / 1000).toFixed(1)} s\n`);
+  // The LAN has no package mirror. Without root, `runOuterNamespace` explains what is missing.
+  if (process.getuid?.() === 0) await debianImages();
   const demonstration = join(import.meta.dirname, 'start', 'demonstration.ts');
   const page = values.keep ? await forwardPage() : undefined;
   const flags = [...(page === undefined ? [] : ['--keep', ...page.flags]), ...(values.choose ? ['--choose'] : [])];

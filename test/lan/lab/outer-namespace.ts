@@ -5,7 +5,6 @@
 import type { spawn as spawnFunction } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { appsTree, baseTree } from './base-tree.ts';
-import { debianImages } from './debian-images.ts';
 import { sweepCgroups } from './host/cgroup.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -32,7 +31,7 @@ export async function runOuterNamespace(argv: readonly string[], spawn: typeof s
   }
   sweepCgroups();
   // Inside there is no network to build them from.
-  await Promise.all([baseTree((text) => void process.stderr.write(`${text}\n`)), appsTree(), debianImages()]);
+  await Promise.all([baseTree((text) => void process.stderr.write(`${text}\n`)), appsTree()]);
   const isolation = ['-n', '-m', '-p', '-i', '--fork', '--kill-child=SIGKILL', '--propagation', 'private', '--mount-proc'];
   // pdeathsig: should this very process be killed, the namespace goes with it.
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...isolation, 'bash', '-c', INIT, 'lab', ...argv], {
