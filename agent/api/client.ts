@@ -44,6 +44,8 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
   readonly path: string;
   /** Undefined if the client uses the local socket. */
   remote(): Promise<Endpoint | undefined>;
+  /** Throws if the operator's role does not allow the method. Calls nothing. */
+  checkRole(method: string, signal: AbortSignal): Promise<void>;
   /** The latest call that returned this high-risk request. */
   originOf(request: string): SentCall | undefined;
   /** Past events (at most `limit`, oldest first), then new ones until the signal or the agent ends the stream. */
@@ -71,6 +73,14 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
     ...({ call, stream } as ApiCaller<ClientOptions>),
     path,
     remote,
+    async checkRole(method, signal) {
+      try {
+        if ((await remote()) !== undefined) await Array.fromAsync(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
+      } catch (error) {
+        // An older agent cannot tell.
+        if (!isFault(error, 'RN-AGENT-008')) throw error;
+      }
+    },
     originOf: (id) => origins.get(id),
     async follow(limit, onEvent, signal) {
       for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));

@@ -107,13 +107,15 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   response.once('close', () => {
     if (!response.writableFinished) disconnected.abort();
   });
-  const method = request.method === 'POST' ? /^\/v1\/([\w.-]{1,64})$/.exec(url.pathname)?.[1] : undefined;
+  const isCall = request.method === 'POST';
+  const method = (isCall ? /^\/v1\/([\w.-]{1,64})$/ : /^\/v1\/allowed\/([\w.-]{1,64})$/).exec(url.pathname)?.[1];
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined)
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
       next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
   authorize(principal, route.spec);
+  if (!isCall) return send(response, 200, { v: API_VERSION, result: null });
   const header = request.headers[INPUT_HEADER];
   const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
   // A handler that stops reading early must still be able to answer.

@@ -2,6 +2,7 @@
 import { type CommandGroup, HELP_TOPICS } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { HelpTopic, VerbSpec } from '#core/node/command-line/verb.ts';
+import { checkingRights } from './dry-run-rights.ts';
 
 export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({ name, heading }));
 
@@ -15,7 +16,7 @@ export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[
     assert(parent !== undefined, `the command ${group.parent} exists`);
     parent.verbs = [...(parent.verbs ?? []), ...group.commands];
   }
-  return commands.map(acceptingYes);
+  return commands.map((command) => checkingRights(acceptingYes(command)));
 }
 
 /**

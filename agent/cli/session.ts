@@ -7,6 +7,9 @@ import { unlockQuietly } from '#mesh/driver/operator/signer.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
 
 export function sessionSource(env: Environment): SessionSource {
+  // The agent has started this command.
+  const given = env['ROBONET_SESSION'];
+  if (given) return () => Promise.resolve(given);
   let current: { readonly token: Promise<string | undefined>; readonly renewAt: number } | undefined;
   return (nodeOf) => {
     const now = Date.now();

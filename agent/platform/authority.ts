@@ -1,4 +1,5 @@
 /** `platform.authority`: establishes principals, signs definitions, and says what their authors may do now (docs/internals/authority.md). */
+import { randomUUID } from 'node:crypto';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
@@ -39,6 +40,7 @@ export class Authority {
   readonly #members: Pick<Members, 'self' | 'list' | 'get'>;
   readonly #clock: Pick<DriverClock, 'now'>;
   readonly #sessions = new Map<string, Session | null>();
+  readonly #agentTokens = new Map<string, string>();
   readonly #signatures = new Map<string, boolean>();
 
   constructor(
@@ -56,9 +58,18 @@ export class Authority {
     return { kind: 'agent', name: feature, node: this.#members.self().aid, role: 'local' };
   }
 
+  /** Runs a process of the feature with a token that makes its calls on the socket the feature's own. Pass it as the secret `ROBONET_SESSION`. */
+  async withAgentToken<Result>(feature: string, run: (token: string) => Promise<Result>): Promise<Result> {
+    const token = randomUUID();
+    this.#agentTokens.set(token, feature);
+    return run(token).finally(() => this.#agentTokens.delete(token));
+  }
+
   /** A client of the API: an operator who has logged in, or else a user of this node's socket. */
   ofClient(login: Operator | undefined, token: string | undefined): Principal {
     const { aid: node, name } = this.#members.self();
+    const feature = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
+    if (feature !== undefined) return this.ofAgent(feature);
     const signed = token === undefined ? undefined : this.#operatorOf(token, node, this.#clock.now().wall);
     if (login !== undefined) {
       const key = hex(login.key);
@@ -117,6 +128,16 @@ export class Authority {
   /** Whether it is an operator who has the role admin, and may use it here. The user of a node's socket is not. */
   isAdmin({ key, role }: Principal): boolean {
     return (role === 'admin' || role === 'local') && key !== undefined && this.#node.credentials.operator(key)?.role === 'admin';
+  }
+
+  /**
+   * For a method of the role `admin`: whether the caller may do without an approval what a single node may not. An admin may, and so may
+   * the mesh's only voter, which is its own quorum.
+   */
+  actsAsAdmin(principal: Principal): boolean {
+    if (this.isAdmin(principal)) return true;
+    const voters = this.#members.list().filter(({ voter }) => voter);
+    return voters.length === 1 && voters[0]?.aid === principal.node;
   }
 
   /** Whom to record for something that needs an admin. A lesser operator who uses this node's socket does it as the node. */

@@ -16,7 +16,7 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^\S+ config\/approved\/.*$/, 'change the configuration'],
   [/^put secrets\/approved\/(.+)$/, 'set the secret $1'],
   [/^delete(?:-prefix)? secrets\/(?:approved|nodes\/[^/]+)\/([^/]+)\/?$/, 'revoke the secret $1'],
-  [/^\S+ services\/(?:trusted\/definitions|approved)\/([^/]+).*$/, 'change the service $1'],
+  [/^\S+ services\/(?:trusted\/(?:definitions|histories|placements|protected|active-approvals)|approved(?:\/_scopes)?)\/([^/]+).*$/, 'change the service $1'],
   [/^put plugins\/trusted\/(.+)$/, 'install the plugin $1'],
   [/^\S+ plugins\/approved\/grants\/.*$/, 'change plugin permissions'],
   [/^put plugins\/approved\/authors\/.*$/, 'change the trust in a plugin author'],

@@ -18,6 +18,7 @@ export async function apiPage(): Promise<string> {
     '',
     'A streaming method answers with one JSON item per line, or with raw bytes. An error after the first item comes as base64url JSON in the `robonet-error`',
     'trailer. To upload raw bytes, send the input as base64url JSON in the `robonet-input` header. `GET /v1/events` streams events.',
+    '`GET /v1/allowed/METHOD` checks your role for a method without calling it.',
     '',
     "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. `?` marks an optional field.",
   ];

@@ -69,6 +69,21 @@ test('a rollback returns the files and the private values, and keeps the data', 
   await sh('robonet app restart shop web');
 });
 
+test('a member without a key reaches neither the values nor the data, and cannot replace or remove the app', async () => {
+  const onBox = (script, stdin?) => lan.host('box').check(['bash', '-c', `cd /tmp; ${script} 2>&1 || echo "exit $?"`], { timeoutMs: 60_000, stdin });
+  await sh('robonet node verify box');
+  for (const command of ['app exec shop db -- env', 'volume export shop/dir.rows rows.tar', 'volume export shop/dir.rows rows.tar --dry-run'])
+    expect(await onBox(`robonet ${command}`)).toMatch(/shop is protected[^]*exit 77/);
+  expect(await onBox('robonet app down shop --dry-run')).toContain('after approval');
+  expect(await onBox('robonet app restart shop --dry-run')).toContain('after approval');
+  // `a` is the only voter, and so its own quorum.
+  expect(await sh('HOME=/tmp/nobody robonet app exec shop db -- cat /www/old')).toBe('kept');
+
+  await onBox('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'replaced' }));
+  expect(await sh('! robonet app update --yes 2>&1')).toContain("box pushed the image localhost/tiny:1 without an admin's key");
+  await sh('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'from the image' }));
+});
+
 test('the data outlives the app, and an apply file brings it back', async () => {
   expect(await sh('robonet app down')).toContain('Its volumes stay');
   await expect(page()).rejects.toThrow();

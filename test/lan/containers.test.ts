@@ -14,7 +14,7 @@ const page = (host, port = 8080) => `timeout 3 busybox wget -qO- http://${lan.ho
 const api = (method, input, host = 'b') =>
   sh(`curl -sS --unix-socket /run/robonet/agent.sock --json @- http://agent/v1/${method}`, host, JSON.stringify(input));
 const exec = async (container, script) =>
-  (await api('services.exec', { name: 'shop', container, command: ['sh', '-c', script] }, 'a'))
+  (await api('services.exec', { name: 'shop', container, command: ['sh', '-c', script] }))
     .split('\n')
     .map((line) => JSON.parse(line))
     .map(({ stream, data }) => (stream === 'stdout' ? Buffer.from(data, 'base64') : ''))
@@ -85,7 +85,7 @@ test('containers wait for each other, find each other by name, and keep their se
   expect(await exec('app', 'wget -qO- http://database:8080/; cat /data/seed /data/ready /etc/motd; echo "/$PASSWORD/$PEM"; touch /cache/kept')).toBe(
     "shop\nfrom the image\nit's $set\nhello/correct horse/line 1\nline 2\n",
   );
-  expect(await api('services.exec', { name: 'shop', container: 'app', command: ['env'] })).not.toContain('stdout');
+  expect(await api('services.exec', { name: 'shop', container: 'app', command: ['env'] }, 'a')).toContain('RN-MESH-131');
   const inner = await sh(`podman inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' robonet-web.main`, 'a');
   const reach = (address) => exec('app', `busybox timeout 3 wget -qO- http://${address}:8080/`);
   expect(await reach(lan.host('a').address)).toBe('version 1\n');

@@ -10,8 +10,8 @@ import { invalid, loadCatalog } from '#agent/features/config/catalog.ts';
 import { previewChange, resultLines, submitChange } from '#agent/features/config/submit-change.ts';
 import { pullImages } from '#agent/features/images/pull-progress.ts';
 import { readEnvFiles } from '#agent/features/services/env-file.ts';
-import { SERVICE_LIMITS } from '#agent/features/services/limits.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/services/rollout-progress.ts';
+import { stopAndWait } from '#agent/features/services/stop-service.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -21,7 +21,6 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
-import { MINUTE } from '#core/time/time.ts';
 import { errors } from '#agent/features/config/errors.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import { planMachines, provideMachines } from './machines.ts';
@@ -97,7 +96,7 @@ export async function apply(invocation: Invocation, context: VerbContext, featur
   const pending = new Set(removals);
   const remove = async (name: string): Promise<void> => {
     if (!pending.delete(name)) return;
-    const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: SERVICE_LIMITS.stopTimeoutMsMax + MINUTE });
+    const unconfirmed = await stopAndWait(client, name, context);
     output.line(printable(`Removed ${name}.${unconfirmed.length === 0 ? '' : ` It stops on ${unconfirmed.join(', ')} after a reconnection.`}`));
   };
   for (const { request, displaced } of deployments) {

@@ -32,7 +32,7 @@ export interface MachineState {
 
 export const machineDifference = z.object({
   missing: z.array(z.string()).describe('packages'),
-  files: z.array(z.object({ path: z.string(), exists: z.boolean() })).describe('those that must be written'),
+  files: z.array(z.object({ path: z.string(), exists: z.boolean().optional().describe('only an admin is told') })).describe('those that must be written'),
   obstacles: z.array(z.string()).describe('why they cannot be'),
 });
 export type MachineDifference = z.infer<typeof machineDifference>;

@@ -40,6 +40,8 @@ export interface MachinePlans {
   readonly unchecked: readonly string[];
 }
 
+const verbOf = (exists: boolean | undefined): string => (exists === undefined ? 'write' : exists ? 'replace' : 'create');
+
 /** `folder` is that of the apply file. Changes nothing. */
 export async function planMachines(client: AgentClient, file: MeshFile, folder: string, { signal }: VerbContext): Promise<MachinePlans> {
   if (file.packages.length + file.files.length === 0) return { plans: [], unchecked: [] };
@@ -75,7 +77,7 @@ export async function planMachines(client: AgentClient, file: MeshFile, folder: 
     const changed = wanted.files.filter(({ path }) => difference.files.some((each) => each.path === path));
     const lines = [
       ...(missing.length === 0 ? [] : [`install ${missing.join(', ')}`]),
-      ...changed.map(({ path }) => `${difference.files.some((each) => each.path === path && each.exists) ? 'replace' : 'create'} ${path}`),
+      ...changed.map(({ path }) => `${verbOf(difference.files.find((each) => each.path === path)?.exists)} ${path}`),
       ...new Set(changed.flatMap(({ restart }) => restart.map((unit) => `restart ${unit}`))),
     ];
     return lines.length === 0 ? [] : [{ node, packages: missing, files: changed, lines }];

@@ -42,7 +42,7 @@ install_file "$2" "$3" replace cat`;
 const RESTART = 'systemctl daemon-reload && systemctl restart -- "$@" 2>/dev/null || { echo "it failed; see robonet logs --unit $1"; exit 1; }';
 
 export function start(platform: Platform): Service<'apply'> {
-  const { rpc, workloads, state } = platform;
+  const { authority, workloads, state } = platform;
   /**
    * The paths that were written, and whose units were restarted. Any other counts as different, so an interrupted run is repeated,
    * and no member can test guesses about the content of other files.
@@ -76,14 +76,16 @@ export function start(platform: Platform): Service<'apply'> {
     return packages.filter((name) => !installed.has(name));
   };
 
-  const compare = async ({ packages, files }: MachineState): Promise<MachineDifference> => {
+  /** It looks as root, so only an admin learns anything about a path that no apply file has written. */
+  const compare = async ({ packages, files: wanted }: MachineState, isAdmin: boolean): Promise<MachineDifference> => {
+    const files = wanted.filter(({ path }) => isAdmin || written.has(path));
     const paths = files.map(({ path }) => path);
     const [missing, listing] = await Promise.all([
       missingOf(packages),
       paths.length === 0 ? '' : asRoot('check of files', DESCRIBE, paths, LIMITS.compareMsMax),
     ]);
     const lines = listing.split('\n');
-    const difference: MachineDifference = { missing, files: [], obstacles: [] };
+    const difference: MachineDifference = { missing, files: wanted.filter((file) => !files.includes(file)).map(({ path }) => ({ path })), obstacles: [] };
     for (const [index, file] of files.entries()) {
       const line = lines[index] ?? '';
       if (line !== 'absent' && !line.startsWith('is ')) difference.obstacles.push(line);
@@ -108,8 +110,11 @@ export function start(platform: Platform): Service<'apply'> {
   };
 
   return {
-    api: { 'apply.compare': ({ node, ...wanted }, { signal }) => rpc.call(node, 'apply.compare', wanted, { signal, timeoutMs: LIMITS.compareMsMax }) },
-    rpc: { 'apply.compare': compare },
+    api: {
+      'apply.compare': ({ node, ...wanted }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'apply.compare', wanted, { signal, timeoutMs: LIMITS.compareMsMax }),
+    },
+    rpc: { 'apply.compare': (wanted, { principal }) => compare(wanted, authority.actsAsAdmin(principal)) },
     operations: {
       'apply.provide': async ({ manifest }, { from }) => {
         const { staging } = await platform.use('files');

@@ -95,6 +95,8 @@ test('each method needs its role', async () => {
   await enroll('user', 'user');
   await ok(as('user', ['kv', 'put', 'door', 'open']));
   expect(await ok(as('viewer', ['kv', 'get', 'door']))).toContain('open');
+  for (const command of ['app down shop', 'secret revoke db', 'store rm photo'])
+    expect(await as('viewer', [...command.split(' '), '--dry-run'])).toMatchObject({ code: 77, err: expect.stringContaining('needs the role') });
   expect(await as('viewer', ['kv', 'put', 'door', 'shut'])).toMatchObject({ code: 77, err: expect.stringContaining('needs the role user') });
   expect(await as('user', ['drill'])).toMatchObject({ code: 77, err: expect.stringContaining('needs the role admin') });
   await expect(clientOf('owner').call('export-next-key', {})).rejects.toThrow('only on the node itself');

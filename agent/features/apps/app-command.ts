@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/services/contract.ts';
+import { conditionOfStop, stopAndWait } from '#agent/features/services/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -85,13 +86,13 @@ export async function exec(invocation: Invocation, context: VerbContext): Promis
 }
 
 export async function down(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
+  const { output } = context;
   const client = clientFor(invocation);
   const { name, spec } = await findApp(client, invocation.argument(0), context);
   const volumes = Object.keys(spec.volumes ?? {});
-  if (invocation.flag('dryRun'))
-    return sayWould(context, `stop and remove ${name}${volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`}`);
-  const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: 0 });
+  const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
+  if (invocation.flag('dryRun')) return sayWould(context, `stop and remove ${name}${await conditionOfStop(client, name, context)}${kept}`);
+  const unconfirmed = await stopAndWait(client, name, context);
   output.document('app-down', { name, volumes, unconfirmed });
   output.line(
     `Removed ${name}.${volumes.length === 0 ? '' : ` Its volumes stay for the next \`robonet app up\`; \`robonet volume remove ${name}\` deletes them.`}`,

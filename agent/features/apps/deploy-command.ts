@@ -63,8 +63,9 @@ export async function restart(invocation: Invocation, context: VerbContext): Pro
     const deployment = await planChange(client, app, () => ({ ...app.spec, generation: app.revision }), invocation.text('reason'), context);
     return carryOut(client, deployment, invocation, context);
   }
-  if (invocation.flag('dryRun')) return sayWould(context, `restart the container ${container} of ${app.name}`);
-  await client.call('services.restart-container', { name: app.name, container }, { signal: context.signal, timeoutMs: 0 });
+  const dryRun = invocation.flag('dryRun');
+  await client.call('services.restart-container', { name: app.name, container, dryRun }, { signal: context.signal, timeoutMs: 0 });
+  if (dryRun) return sayWould(context, `restart the container ${container} of ${app.name}`);
   context.output.document('app-status', await viewOf(client, app.name, context));
   context.output.line(`Restarted ${container} of ${app.name}.`);
   return undefined;

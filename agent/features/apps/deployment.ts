@@ -61,6 +61,10 @@ export async function planApp(client: AgentClient, given: App, { reason, pull }:
         ),
       );
 
+  // The rights are checked before anything is stored.
+  for (const [volume] of volumes.length > 0 || current?.isProtected === true ? seeds : [])
+    await client.call('volumes.import', { volume: `${name}/${volume}`, dryRun: true }, { signal });
+
   const specOf = async (dryRun: boolean): Promise<App['spec']> => {
     const digests = new Map<string, string>();
     for (const [index, bundle] of bundles.entries()) digests.set(pendingDigest(index), await putBundle(client, bundle, dryRun, signal));
@@ -154,7 +158,7 @@ function withoutPrivateValues(spec: ServiceSpec): ServiceSpec {
 
 function privilegesOf({ containers, secrets }: ServiceSpec): string {
   const names = Object.entries(secrets).map(([variable, secret]) => (variable === PRIVATE_VALUES ? 'its private values' : `the secret ${secret}`));
-  return [...containerGrants(containers), ...names].join(', ') || 'its grant';
+  return [...containerGrants(containers), ...names].join(', ') || 'its protected data';
 }
 
 const shown = (path: string): string => (path.startsWith(`${process.cwd()}/`) ? `./${relative('.', path)}` : path);

@@ -90,10 +90,10 @@ export class Scheduler {
   }
 
   async #run(schedule: Schedule, attempts: Attempts): Promise<void> {
-    const { clock, signal } = this.#platform;
+    const { authority, clock, signal } = this.#platform;
     const startedAt = clock.now().mono;
     Object.assign(attempts, { isRunning: true, hasReported: false, nextAt: Infinity });
-    const cause = await this.#execute(schedule, attempts).catch(messageOf);
+    const cause = await authority.withAgentToken('backups', (token) => this.#execute(schedule, attempts, token)).catch(messageOf);
     // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
     attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
     const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), LIMITS.retryMsMax, schedule.everyMs);
@@ -105,7 +105,7 @@ export class Scheduler {
   }
 
   /** Returns why it failed. */
-  async #execute({ path, keep, systemDisk, author }: Schedule, attempts: Attempts): Promise<string | undefined> {
+  async #execute({ path, keep, systemDisk, author }: Schedule, attempts: Attempts, token: string): Promise<string | undefined> {
     const { workloads, runDirectory } = this.#platform;
     const options = ['--scheduled', '--quiet', '--keep', String(keep), ...(systemDisk ? ['--system-disk'] : [])];
     const run = (await workloads.launcher())({
@@ -115,6 +115,7 @@ export class Scheduler {
       id: randomUUID(),
       command: [...selfCommand(), '--socket', join(runDirectory, SOCKET_NAME), 'store', 'backup', path, ...options],
       environment: {},
+      secrets: { ROBONET_SESSION: token },
       timeoutMs: LIMITS.runMsMax,
       memoryBytes: MEMORY_BYTES,
       grant: { user: 'root' },

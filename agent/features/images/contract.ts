@@ -108,6 +108,8 @@ export const contract = {
 export interface Images {
   /** Fetches the image into the mesh if it is not there. With `dryRun`, only asks the registry. */
   pin(image: string, dryRun: boolean): Promise<ImagePin>;
+  /** Who gave this digest that name without an admin's key. */
+  pusherOf(image: string, digest: string): string | undefined;
   /** Makes sure that this node's Podman has them. */
   load(digests: readonly string[]): Promise<readonly LoadedImage[]>;
   /** The same, but it trusts an earlier load. */

@@ -22,6 +22,8 @@ const record = z.object({
   architectures: z.array(z.string()),
   bytes: z.number(),
   isPushed: z.boolean(),
+  /** By tag, who pushed it without an admin's key. */
+  pushers: z.record(z.string(), z.string()).optional(),
   /** Accurate to a day. */
   usedAt: z.number(),
 });
@@ -61,6 +63,12 @@ export class Library {
     return entries.find(({ key, value }) => key === target || value.tags.includes(name)) ?? entries.find(({ value }) => value.tags.includes(localName(image)));
   }
 
+  pusherOf(image: string, digest: string): string | undefined {
+    const { name, target } = parseReference(image);
+    const { pushers = {} } = this.records.local.get(digest)?.value ?? {};
+    return target === digest ? undefined : (pushers[name] ?? pushers[localName(image)]);
+  }
+
   async resolve(image: string, freshness: Freshness, signal: AbortSignal): Promise<ImagePin> {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness)) return { digest: known.key, architectures: known.value.architectures };
@@ -97,12 +105,12 @@ export class Library {
     yield { text: `${reference.name} is in the mesh`, pin };
   }
 
-  async tag(image: string, digest: string): Promise<ImagePin> {
+  async tag(image: string, digest: string, pusher: string | undefined): Promise<ImagePin> {
     const objects = await this.objects();
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
     if (missing !== undefined) throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
-    return this.#name(parseReference(image), digest, variants, true);
+    return this.#name(parseReference(image), digest, variants, true, pusher);
   }
 
   async putBlob(digest: string, content: AsyncIterable<Uint8Array>, bytesMax = Infinity): Promise<void> {
@@ -159,10 +167,11 @@ export class Library {
     return { digest, architectures: variants.map(({ architecture }) => architecture).sort() };
   }
 
-  async #name({ name, target }: Reference, digest: string, variants: readonly Variant[], isPushed: boolean): Promise<ImagePin> {
+  async #name({ name, target }: Reference, digest: string, variants: readonly Variant[], isPushed: boolean, pusher?: string): Promise<ImagePin> {
     const pin = this.#pinOf(digest, variants);
     const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
-    await this.#register(digest, { name, tags: target === digest ? [] : [name], architectures: pin.architectures, bytes, isPushed });
+    const pushers = pusher === undefined ? {} : { [name]: pusher };
+    await this.#register(digest, { name, tags: target === digest ? [] : [name], architectures: pin.architectures, bytes, isPushed, pushers });
     return pin;
   }
 
@@ -175,6 +184,7 @@ export class Library {
       const value = {
         ...given,
         tags,
+        pushers: { ...Object.fromEntries(Object.entries(own?.value.pushers ?? {}).filter(([tag]) => !given.tags.includes(tag))), ...given.pushers },
         isPushed: given.isPushed || (own?.value.isPushed === true && own.value.tags.some((tag) => !given.tags.includes(tag))),
         usedAt: this.#platform.clock.now().wall,
       };

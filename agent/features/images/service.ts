@@ -2,6 +2,7 @@
 import { missingSupport } from '#agent/features/volumes/support.ts';
 import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/containers.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { describePrincipal } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { assert } from '#core/errors/assert.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -33,7 +34,8 @@ export function start(platform: Platform): Service<'images'> {
         return digests.filter((digest) => !objects.has(objectOf(digest)));
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
-      'images.tag': ({ image, digest }) => library.tag(image, digest),
+      'images.tag': ({ image, digest }, { principal }) =>
+        library.tag(image, digest, platform.authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal)),
       'images.put-files': async ({ files, dryRun }, { body }) => ({
         digest: await library.putFiles(files ?? validate(bundle, JSON.parse((await readAll(body, LIMITS.bundleBytesMax)).toString() || 'null')), dryRun),
       }),
@@ -54,6 +56,7 @@ export function start(platform: Platform): Service<'images'> {
         assert(pin !== undefined, 'a pull ends with its pin');
         return pin;
       },
+      pusherOf: (image, digest) => library.pusherOf(image, digest),
       load: (digests) => local.load(digests),
       preload: (digest) => local.preload(digest),
       preloadFiles: (digest) => local.preloadFiles(digest),

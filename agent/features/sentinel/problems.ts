@@ -1,5 +1,6 @@
 /** What Sentinel adds to this node's health. Status lists restricted peers by itself, as suspended. */
 import type { Problem } from '#agent/platform/health.ts';
+import { RESTRICTED_BY_MAJORITY } from '#agent/platform/workloads/eligibility.ts';
 import type { Observer } from './observer.ts';
 import { sharedNotices } from './summaries.ts';
 import { describeFinding, describeNext, describeNotice, describeState } from './wording.ts';
@@ -39,6 +40,7 @@ function ownRestriction({ peers }: Observer, self: { readonly aid: string; reado
     {
       code: 'SENTINEL_RESTRICTED',
       severity: 'critical',
+      ...(2 * new Set(by).size > peers.length && { subject: RESTRICTED_BY_MAJORITY }),
       text: `Sentinel on ${by.join(', ')} has ${state} ${self.name}${finding == null ? '' : `: ${describeFinding(finding)}`}`,
       next: `On another node, read \`robonet sentinel explain ${self.name}\`, then run \`robonet sentinel release ${self.name}\`.`,
     },

@@ -1,6 +1,7 @@
 /** Definitions without replicas, so that no process starts. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 
 let mesh, a, b;
 beforeAll(async () => {
@@ -15,7 +16,7 @@ async function run(agent, line) {
   return out + err;
 }
 const viewOf = async (name) => (await a.client.call('services.list', { name }))[0];
-const needsApproval = async (name, spec) => (await b.client.call('services.apply', { name, spec, dryRun: true })).needsApproval;
+const needsApproval = async (name, spec) => (await a.client.call('services.apply', { name, spec, dryRun: true })).needsApproval;
 
 test('a stopped service is restored, and each change is recorded with its author', async () => {
   await run(a, 'service run web --replicas 0 --stop-timeout 30s -- httpd');
@@ -40,6 +41,51 @@ test('an approval covers a number of replicas, and ends when its grant is withdr
   expect(await needsApproval('cam', previous)).toBe(true);
   expect((await b.client.call('services.rollback', { name: 'cam' })).request).not.toBeNull();
   expect((await viewOf('cam')).version).toBe(version);
+});
+
+test('a member without a key reaches neither the definition nor the data of a protected service', async () => {
+  await run(a, 'service run db --replicas 0 --volume data -- postgres');
+  const { spec, isProtected } = await viewOf('db');
+  const apply = (changed) => b.client.call('services.apply', { name: 'db', spec: { ...spec, ...changed }, dryRun: true });
+  expect([isProtected, (await viewOf('web')).isProtected]).toEqual([true, false]);
+  expect(await apply({})).toMatchObject({ change: 'unchanged', needsApproval: false });
+  for (const changed of [{ command: ['cat', 'data/rows'] }, { volumes: undefined }, { generation: 1 }]) expect((await apply(changed)).needsApproval).toBe(true);
+  await expect(b.client.call('services.stop', { name: 'db' })).rejects.toMatchObject({ code: 'RN-SERVICE-004' });
+  expect(await b.client.call('services.request-stop', { name: 'db', dryRun: true })).toMatchObject({ needsApproval: true, request: null });
+  const volume = 'db/data';
+  const attempts = [
+    () => Array.fromAsync(b.client.stream('services.exec', { name: 'db', node: 'b', command: ['env'] })),
+    () => Array.fromAsync(b.platform('services').streams.open('a', 'services.exec-here', { name: 'db', command: ['env'] }, { upload: [] })),
+    () => b.client.call('services.restart-container', { name: 'db', dryRun: true }),
+    () => Array.fromAsync(b.client.stream('volumes.export', { volume })),
+    () => b.client.call('volumes.checkpoint', { volume }),
+    () => b.client.call('volumes.import', { volume, dryRun: true }),
+    () => b.client.call('volumes.restore', { volume, at: 0 }),
+    () => b.client.call('volumes.move', { volume, to: 'b' }),
+    () => b.client.call('services.missing-paths', { node: 'a', paths: ['/etc'] }),
+  ];
+  for (const attempt of attempts) await expect(attempt(), String(attempt)).rejects.toMatchObject({ code: 'RN-MESH-131' });
+  const files = [{ path: '/etc/passwd', digest: '0'.repeat(64) }];
+  expect((await b.client.call('apply.compare', { node: 'a', packages: [], files })).files).toEqual([{ path: '/etc/passwd' }]);
+  expect(await run(b, 'volume import db/data /etc --dry-run')).toContain('would fill');
+
+  const stopping = runRobonet(b.client.path, ['service', 'stop', 'db']);
+  await eventually(async () => {
+    const { approvals } = JSON.parse(await run(a, 'requests --json'));
+    await run(a, `approve ${approvals.find((each) => JSON.stringify(each).includes('stop the service db')).id.slice(0, 8)}`);
+  });
+  expect(await stopping).toMatchObject({ code: 0, out: 'Removed db.\n' });
+  expect(await apply({ command: ['cat', 'data/rows'] })).toMatchObject({ change: 'created', needsApproval: true });
+});
+
+test('a scheduled backup acts as the agent only while it runs', async () => {
+  const { authority } = b.platform('backups');
+  const token = await authority.withAgentToken('backups', async (given) => {
+    const words = ['volume', 'import', 'db/data', '/etc', '--dry-run'];
+    expect((await runRobonet(b.client.path, words, undefined, { ROBONET_SESSION: given })).code).toBe(0);
+    return given;
+  });
+  expect(authority.ofClient(undefined, token).kind).toBe('node');
 });
 
 test("one node's changes are previewed and reverted", async () => {

@@ -58,13 +58,13 @@ export class Changes {
     const revert = async (name: string, spec: ServiceSpec | null): Promise<void> => {
       const current = entries.find(({ key }) => key === name);
       if (spec === null) {
-        if (!dryRun) await this.#registry.remove(name, by, 'undone');
+        await this.#registry.remove(name, by, 'undone', dryRun);
         return void changes.push({ name, action: 'stop it' });
       }
       const request = { name, spec, ifRevision: current?.revision ?? 0, skipPlacement: true, action: 'undone' } as const;
       const { change, diff, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
       const command = current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
-      if (needsApproval) return void skips.push({ name, reason: `its grant needs approval again; run \`${command}\`` });
+      if (needsApproval) return void skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
       if (change === 'unchanged') return;
       if (!dryRun) await this.#registry.apply(request, by);
       changes.push({ name, action: current === undefined ? 'restore it' : `change ${diff.map((line) => line.split(':')[0]).join(', ')} back` });

@@ -1,8 +1,9 @@
 /** Completes and checks the containers of a definition before it is stored. */
 import { isBoundToNode, startOrder, type ContainerSpec } from '#agent/platform/container-spec.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { effectiveContainers, secretValuesOf } from './containers.ts';
+import { effectiveContainers, imagesOf, secretValuesOf } from './containers.ts';
 import type { ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Parts } from './parts.ts';
@@ -21,6 +22,37 @@ export async function withPins(parts: Parts, name: string, spec: ServiceSpec, be
   if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;
   if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before))) return { ...pinned, on: before.on };
   return { ...pinned, on: chooseNodes(parts, name, pinned) };
+}
+
+/**
+ * Any member can push an image under any tag. An admin's signature must not hand such an image the secrets and data of a protected service
+ * unseen. For anybody else's request, returns the start of what the approver reads.
+ */
+export async function checkPushers({ platform, records, permissions }: Parts, name: string, spec: ServiceSpec, by: Principal): Promise<string> {
+  if (spec.containers === undefined || !permissions.protects(name, spec, by)) return '';
+  const current = records.definitions.local.get(name)?.value.spec;
+  const deployed = [
+    current,
+    ...Object.values(records.placementOf(name).versions),
+    ...(current === undefined
+      ? records
+          .historyOf(name)
+          .slice(-2)
+          .map((each) => each.spec)
+      : []),
+  ];
+  const accepted = permissions.isProtected(name) ? deployed.flatMap((each) => (each == null ? [] : imagesOf(each))) : [];
+  const images = await platform.use('images');
+  for (const { image, pin } of Object.values(spec.containers)) {
+    const pusher = pin === undefined || accepted.includes(pin.digest) ? undefined : images.pusherOf(image, pin.digest);
+    if (pusher === undefined) continue;
+    const text = `${pusher} pushed the image ${image} without an admin's key`;
+    if (!platform.authority.actsAsAdmin(by)) return `${text}; `;
+    throw new Fault(errors['RN-SERVICE-002'], `${name} is protected, and ${text}`, {
+      next: `Push it yourself, or fetch it with \`robonet image pull ${image}\`. To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
+    });
+  }
+  return '';
 }
 
 /** Where it runs now; otherwise this node if it can, since that is where the paths were typed. */

@@ -59,5 +59,5 @@ export function describeProgram({ command, containers }: ServiceSpec): string {
 }
 
 export function describePrivileges({ grant, secrets, containers }: ServiceSpec): string {
-  return [...containerGrants(containers), describeGrant(grant, secrets)].filter(Boolean).join(', ');
+  return [...containerGrants(containers), describeGrant(grant, secrets)].filter(Boolean).join(', ') || 'its protected data';
 }

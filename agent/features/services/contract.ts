@@ -66,6 +66,7 @@ const replicaStatus = z.object({
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
+  earlyFailures: z.int().optional().describe('exits and failed checks of this version; absent once it has stayed up for ten minutes'),
   recoveries: z.int().optional().describe('how often it failed and recovered in the last 24 hours'),
   cpuPercent: z.number().optional().describe('100 is one core'),
   memoryBytes: z.number().optional(),
@@ -98,6 +99,7 @@ export const serviceView = z.strictObject({
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
   author: z.string().nullable().optional().describe('whose rights it runs with'),
+  isProtected: z.boolean().optional().describe("its changes and data need an admin's key or an approval"),
   leftBehind: z
     .array(z.object({ node: z.string(), path: z.string() }))
     .optional()
@@ -158,7 +160,8 @@ const logQuery = { name: serviceName, container: containerName.optional(), lines
 export const contract = {
   api: {
     'services.apply': {
-      summary: 'Create a service or replace its definition. A grant or a secret needs approval.',
+      summary:
+        "Create a service or replace its definition. A grant or a secret needs approval, and so does any change of a protected service without an admin's key.",
       role: 'admin',
       risk: 'write',
       input: z.strictObject({
@@ -210,11 +213,11 @@ export const contract = {
       summary: 'Restart one container of each replica.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject(inContainer),
+      input: z.strictObject({ ...inContainer, dryRun: z.boolean().default(false) }),
       output: z.null(),
     },
     'services.missing-paths': {
-      summary: 'Which of these paths a node lacks, as far as its agent can see.',
+      summary: 'Which of these paths a node lacks, as far as its agent can see. Another node tells only an admin.',
       role: 'admin',
       risk: 'read',
       input: z.strictObject({ node: nodeReference, paths: hostPaths }),
@@ -235,6 +238,20 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ name: serviceName }),
+      output: z.object({ unconfirmed: z.array(z.string()) }),
+    },
+    'services.request-stop': {
+      summary: 'Request the approval to stop a protected service.',
+      role: 'admin',
+      risk: 'high',
+      input: named.extend({ dryRun: z.boolean().default(false) }),
+      output: z.object({ needsApproval: z.boolean(), request: z.string().nullable(), nodes: z.array(z.string()).describe('identities of those that run it') }),
+    },
+    'services.await-stop': {
+      summary: 'Wait until these nodes no longer run a stopped service. Returns those that have not confirmed it.',
+      role: 'admin',
+      risk: 'read',
+      input: named.extend({ nodes: z.array(z.string().max(100)).max(LIMITS.replicasMax) }),
       output: z.object({ unconfirmed: z.array(z.string()) }),
     },
     'services.logs': {

@@ -27,4 +27,12 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-SERVICE-004': {
+    title: 'the service is protected',
+    why: "It has had a grant, a secret or an admin's volume, so stopping it needs an admin's key or an approval.",
+    effect: 'Nothing was changed.',
+    next: 'Run `robonet service stop NAME`, which requests the approval.',
+    retry: 'never',
+    exit: EXIT.notPermitted,
+  },
 });

@@ -19,6 +19,8 @@ export class Health {
   #failures = 0;
   #isStable = false;
   #isOnTrial = true;
+  /** Undefined once a process has outlasted the probation. */
+  #earlyFailures: number | undefined = 0;
   /** When it became stable again after failures. */
   #recoveredAt: readonly number[] = [];
 
@@ -33,6 +35,7 @@ export class Health {
       failures: this.#failures,
       isStable: this.#isStable,
       isOnTrial: this.#isOnTrial,
+      earlyFailures: this.#earlyFailures,
       recoveries: this.#recoveredAt.length,
     };
   }
@@ -62,6 +65,7 @@ export class Health {
     const seen = this.#supervised?.exits ?? restarts;
     this.#supervised = { restarts, exits: Math.max(seen, exits) };
     if (exits > seen) this.fail(pid === 0 ? `the command ${exit}` : 'the command exited and was restarted', exits - seen);
+    this.#countEarly(Math.max(0, exits - seen));
     if (pid === 0) return this.backoffMs > 0;
     if (pid !== this.#process.pid) {
       if (this.#process.pid !== 0 && this.#state.state !== 'failing') this.fail('the command exited and was restarted');
@@ -73,6 +77,7 @@ export class Health {
     const uptimeMs = now - this.#process.since;
     if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs)) this.#state = { state: 'healthy', detail: null };
     this.#isStable = uptimeMs >= LIMITS.stableUptimeMs;
+    if (uptimeMs >= LIMITS.probationMs) this.#earlyFailures = undefined;
     const hasRecovered = this.#isStable && this.#failures > 0;
     this.#recoveredAt = [...this.#recoveredAt.filter((at) => now - at < LIMITS.recoveriesWindowMs), ...(hasRecovered ? [now] : [])];
     if (hasRecovered) this.#failures = 0;
@@ -92,6 +97,11 @@ export class Health {
     const mustRestart = current.hasPassed ? current.failedChecks >= LIMITS.failedChecksMax : now - current.since >= this.#startPeriodMs;
     if (current.hasPassed || mustRestart) this.fail(failure, Number(mustRestart));
     else if (this.#state.state === 'starting') this.#state = { state: 'starting', detail: failure };
+    this.#countEarly(Number(mustRestart));
     return mustRestart;
+  }
+
+  #countEarly(failures: number): void {
+    if (this.#earlyFailures !== undefined) this.#earlyFailures += failures;
   }
 }

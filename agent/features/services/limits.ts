@@ -42,6 +42,8 @@ export const SERVICE_LIMITS = {
   stableUptimeMs: MINUTE,
   /** An update replaces a second healthy replica only after the first has been up this long without a failure. */
   trialUptimeMs: 10 * SECOND,
+  /** Until a new version has been up this long, the last healthy one returns if it keeps failing. */
+  probationMs: 10 * MINUTE,
   /** A replica that fails and recovers this often within the window is reported, although it is healthy at the moment. */
   recoveriesMax: 5,
   recoveriesWindowMs: 24 * HOUR,

@@ -4,6 +4,7 @@ import { PassThrough } from 'node:stream';
 import { CONTAINERS_SKILL, type ContainerGroup, type ExecOptions } from '#agent/platform/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { onlyAdmins } from '#agent/platform/protected-services.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -12,7 +13,6 @@ import type { ExecOutput, ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Parts } from './parts.ts';
 import type { Assignment } from './records.ts';
-import { isPrivileged } from './versions.ts';
 
 /** Loads the images. Throws if the containers cannot start, so that the running version stays up. */
 export async function prepareGroup(platform: Platform, { name, spec }: Assignment): Promise<ContainerGroup> {
@@ -77,28 +77,29 @@ interface Target {
 
 const refused = (error: unknown): Fault => new Fault(errors['RN-SERVICE-002'], messageOf(error), { next: 'Run `robonet service list`.' });
 
-export async function restartContainer({ platform: { workloads } }: Parts, { name, container }: Target, principal: Principal): Promise<null> {
+function checkCaller({ platform, permissions }: Parts, name: string, principal: Principal, action: string): void {
+  // This node's API has checked it.
+  if (principal.node === platform.members.self().aid) return;
+  if (permissions.isClosedTo(name, principal)) throw onlyAdmins(name, action, principal);
   if (principal.role === 'viewer') throw new Fault('RN-MESH-131', `${principal.name} may only view the mesh`);
-  await (await workloads.containers()).restart(name, container).catch((error: unknown) => Promise.reject(refused(error)));
+}
+
+export async function restartContainer(parts: Parts, { name, container }: Target, principal: Principal): Promise<null> {
+  checkCaller(parts, name, principal, 'restart its containers');
+  await (await parts.platform.workloads.containers()).restart(name, container).catch((error: unknown) => Promise.reject(refused(error)));
   return null;
 }
 
 export async function* execInContainer(
-  { platform: { workloads, members }, records }: Parts,
+  parts: Parts,
   { name, container, command, user, terminal }: Target & ExecOptions & { readonly command: readonly string[] },
   principal: Principal,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<ExecOutput> {
-  // A command there has the grants and can read the secrets, which one node alone must not get.
-  const specs = [records.find(name).value.spec, ...Object.values(records.placementOf(name).versions)];
-  // The API has checked the role of a caller on this node.
-  const isAdmin = principal.role === 'admin' || principal.node === members.self().aid;
-  if (specs.some(isPrivileged) ? !isAdmin : principal.role === 'viewer')
-    throw new Fault('RN-MESH-131', `only an admin may run commands in ${name}`, {
-      next: 'Run it as an operator with the role admin, or on the node where it runs.',
-    });
-  const child = await workloads
+  parts.records.find(name);
+  checkCaller(parts, name, principal, 'run commands in it');
+  const child = await parts.platform.workloads
     .containers()
     .then((engine) => engine.attach(name, container, command, { user, terminal }))
     .catch((error: unknown) => Promise.reject(refused(error)));

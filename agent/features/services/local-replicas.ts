@@ -15,7 +15,6 @@ import { assignment, type Assignment } from './records.ts';
 import { Replica } from './replica.ts';
 import type { CursorLine, Supervisor } from './supervisor.ts';
 
-const MASKED_CHARACTERS_MIN = 6;
 const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
 
 export class LocalReplicas {
@@ -117,11 +116,8 @@ export class LocalReplicas {
   async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
     const values: Record<string, string> = {};
     for (const [variable, secret] of Object.entries(spec.secrets)) values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });
-    // A secret with many values also holds words such as `true`, which must stay readable.
-    for (const value of secretValuesOf(spec)) {
-      const text = resolverOf(values)(value);
-      if (/pass|secret|token|key/i.test(value.key ?? '') && text.length >= MASKED_CHARACTERS_MIN) this.#parts.platform.redactor.add(text);
-    }
+    // A missing field must fail the start before the running version stops.
+    for (const value of secretValuesOf(spec)) resolverOf(values)(value);
     return values;
   }
 

@@ -3,11 +3,14 @@ import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/author.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import { isProtected, PROTECTED_KEYS } from '#agent/platform/protected-services.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
 import type { Records } from './records.ts';
 import { isPrivileged, versionOf, withdraws } from './versions.ts';
+import { hasVolumes } from './volume-link.ts';
 
 /**
  * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
@@ -47,6 +50,25 @@ export class Permissions {
       .all()
       .filter(({ key: name, value: { spec, author } }) => [author, this.#scopeOf(name, spec)?.value.author].some((each) => dependsOn(each, holder)))
       .map(({ key: name }) => ({ what: `service ${name}`, ends: true, next: `robonet service update ${name} --adopt` }));
+  }
+
+  /** An older agent marks no service as protected. */
+  isProtected(name: string): boolean {
+    return isProtected(this.#platform, name) || this.#versionsInUse(name).some(isPrivileged);
+  }
+
+  /** Whether it is protected, and the principal is no admin. */
+  isClosedTo(name: string, principal: Principal): boolean {
+    return this.isProtected(name) && !this.#platform.authority.actsAsAdmin(principal);
+  }
+
+  /** Whether it is protected after this change. Null is a stop. */
+  protects(name: string, spec: ServiceSpec | null, by: Principal): boolean {
+    return this.isProtected(name) || (spec !== null && (isPrivileged(spec) || (hasVolumes(spec) && this.#platform.authority.isAdmin(by))));
+  }
+
+  protect(name: string, spec: ServiceSpec | null, by: Principal): readonly Write<unknown>[] {
+    return this.protects(name, spec, by) && !isProtected(this.#platform, name) ? [{ kind: 'put', key: PROTECTED_KEYS + name, value: true }] : [];
   }
 
   /** Before `spec` becomes the definition. */

@@ -21,6 +21,8 @@ export type Condition = 'stable' | 'healthy' | 'trial' | 'recovering' | 'unknown
 export interface ObservedReplica extends PlannedReplica {
   readonly standing: Standing;
   readonly condition: Condition;
+  /** Undefined once it has outlasted the probation, and from older agents. */
+  readonly earlyFailures?: number | undefined;
   /** Whether a move would leave data behind. */
   readonly hasData: boolean;
 }
@@ -29,7 +31,7 @@ export interface Plan {
   readonly replicas: readonly PlannedReplica[];
   /** Versions that were healthy on all replicas, the latest first. */
   readonly proven: readonly string[];
-  /** The latest of them has not been stable yet, and loses its place if it ends in a crash loop. */
+  /** The latest of them is on probation, and loses its place if it keeps failing. */
   readonly isProvisional: boolean;
   /** Versions whose rollout failed, the latest first. */
   readonly failed: readonly string[];
@@ -49,6 +51,7 @@ const KEEP_ORDER: readonly Standing[] = ['up', 'away', 'lost', 'forbidden'];
 const isConvincing = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable' || condition === 'trial';
 const isHealthy = (replica: ObservedReplica): boolean => isConvincing(replica) || replica.condition === 'recovering';
 const isFailing = ({ condition }: ObservedReplica): boolean => condition === 'failing' || condition === 'looping';
+const isRelapsing = ({ earlyFailures = 0 }: ObservedReplica): boolean => earlyFailures >= LIMITS.crashLoopFailures;
 const withFirst = (first: string, list: readonly string[]): string[] => [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
 
 export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined): Condition {
@@ -66,6 +69,7 @@ export function plan(situation: Situation): Plan {
   const step = new Step(situation);
   step.recordProof();
   step.reviewProof();
+  step.abandonRelapsing();
   step.scaleDown();
   step.replaceLost();
   step.recoverFailing();
@@ -100,10 +104,20 @@ class Step {
   }
 
   reviewProof(): void {
-    const conditions = this.#replicas.filter(({ version }) => version === this.#proven[0]).map(({ condition }) => condition);
-    if (!this.#isProvisional || !(conditions.includes('stable') || conditions.includes('looping'))) return;
+    const own = this.#replicas.filter(({ version }) => version === this.#proven[0]);
+    const stable = own.filter(({ condition }) => condition === 'stable');
+    const hasPassed = stable.some(({ earlyFailures }) => earlyFailures === undefined);
+    const hasFailed =
+      !stable.some(({ earlyFailures = 0 }) => earlyFailures === 0) && own.some((replica) => replica.condition === 'looping' || isRelapsing(replica));
+    if (!this.#isProvisional || !(hasPassed || hasFailed)) return;
     this.#isProvisional = false;
-    if (!conditions.includes('stable')) this.#proven = this.#proven.slice(1);
+    if (!hasPassed) this.#proven = this.#proven.slice(1);
+  }
+
+  /** An unproven version that keeps failing after minutes is not tried on other nodes, where it would look healthy again for as long. */
+  abandonRelapsing(): void {
+    for (const { version } of this.#replicas.filter((replica) => isRelapsing(replica) && replica.condition !== 'looping'))
+      if (!this.#proven.includes(version) && this.#fallback(version) !== undefined) this.#failed = withFirst(version, this.#failed);
   }
 
   scaleDown(): void {
@@ -144,7 +158,8 @@ class Step {
         else if (!tried.includes(node)) this.#assign(replica, version, this.#origin(replica, version), [...tried, node]);
       }
       const fallback = this.#fallback(version);
-      if (this.#failed.includes(version) && !isHealthy(replica) && fallback !== undefined) this.#assign(replica, fallback, this.#nodeFor(replica, fallback));
+      const isBroken = !isHealthy(replica) || (isRelapsing(replica) && this.#replicas.every(isHealthy));
+      if (this.#failed.includes(version) && isBroken && fallback !== undefined) this.#assign(replica, fallback, this.#nodeFor(replica, fallback));
     }
   }
 

@@ -1,14 +1,14 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Author } from '#agent/platform/author.ts';
-import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
-import type { Check, Entry, Write } from '#mesh/store/types.ts';
-import { withPins } from './container-definition.ts';
+import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
+import { checkPushers, withPins } from './container-definition.ts';
 import { describePrivileges, describeProgram } from './containers.ts';
 import { type Applied, type ChangeAction, serviceSpec, type ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
@@ -45,8 +45,9 @@ export class Registry {
     const isRetry = diff.length === 0 && records.placementOf(name).failed.includes(version);
     if (isRetry) diff.push('retry: the version that failed');
     if (isAdoption) diff.push(`author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
-    const needsApproval = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
-    if (diff.length === 0 && !needsApproval) return { change: 'unchanged', diff, version, needsApproval, request: null };
+    const needsGrant = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
+    if (diff.length === 0 && !needsGrant) return { change: 'unchanged', diff, version, needsApproval: false, request: null };
+    const needsApproval = needsGrant || permissions.isClosedTo(name, by);
     const revision = existing?.revision ?? 0;
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0 ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`) : conflict(name);
@@ -54,22 +55,23 @@ export class Registry {
       throw refused('a volume has one writer, so its service has one replica', 'Leave out --replicas; standbys keep the copies.');
     if (isNewVersion) this.#check(name, spec);
     await this.#parts.publisher.check(name, spec);
+    const pushed = await checkPushers(this.#parts, name, spec, by);
     if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, spec);
 
     const author = platform.authority.sign(by, subjectOf(name, spec));
     const definition: Definition = {
       spec,
       previous: (isNewVersion ? before : existing?.value.previous) ?? null,
-      author: isNewVersion || isAdoption || needsApproval ? author : existing?.value.author,
+      author: isNewVersion || isAdoption || needsGrant ? author : existing?.value.author,
       attempt: isNewVersion || isRetry ? revision : existing?.value.attempt,
     };
     const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
-    writes.push({ kind: 'put', key: KEYS.definitions + name, value: definition });
+    writes.push(...permissions.protect(name, spec, by), { kind: 'put', key: KEYS.definitions + name, value: definition });
     const result = { change: before === undefined ? 'created' : 'updated', diff, version, needsApproval, request: null } as const;
     if (needsApproval && !dryRun) {
       const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
-      const summary = `on ${where} with ${describePrivileges(spec)}: ${describeProgram(spec)}`;
-      const transaction = { checks, writes: [...writes.reverse(), ...permissions.approve(name, spec, author)] };
+      const summary = `${pushed}on ${where} with ${describePrivileges(spec)}: ${describeProgram(spec)}`;
+      const transaction = { checks, writes: [...writes.reverse(), ...(needsGrant ? permissions.approve(name, spec, author) : [])] };
       return { ...result, request: (await platform.store.requestApproval(transaction, reason ?? summary)).request };
     }
     if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
@@ -94,12 +96,25 @@ export class Registry {
 
   /** Returns the names of the nodes on which it may still run. */
   async stop(name: string, by: Principal, signal: AbortSignal): Promise<string[]> {
-    const { records, nodes } = this.#parts;
-    await records.definitions.get(name);
-    const { replicas, versions } = records.placementOf(name);
+    await this.#parts.records.definitions.get(name);
+    const hosts = this.#hostsOf(name);
     await this.remove(name, by, 'stopped');
-    const unconfirmed = replicas.map(async ({ node, version }) => {
-      const deadline = performance.now() + LIMITS.stopGraceMs + (versions[version]?.stopTimeoutMs ?? LIMITS.stopGraceMs);
+    return this.awaitStop(name, hosts, signal);
+  }
+
+  async requestStop(name: string, by: Principal, dryRun: boolean): Promise<OutputOf<Api['services.request-stop']>> {
+    const { platform, records, permissions } = this.#parts;
+    await records.definitions.get(name);
+    const removal = this.#removal(name, by, 'stopped');
+    const result = { needsApproval: permissions.isClosedTo(name, by), request: null, nodes: this.#hostsOf(name) };
+    return dryRun ? result : { ...result, request: (await platform.store.requestApproval(removal, `stop the service ${name}`)).request };
+  }
+
+  async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
+    const { records, nodes } = this.#parts;
+    const timeouts = records.historyOf(name).map(({ spec }) => spec?.stopTimeoutMs ?? 0);
+    const deadline = performance.now() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
+    const unconfirmed = hosts.map(async (node) => {
       for (; nodes.isOnline(node) && performance.now() < deadline; await sleep(100, undefined, { signal }))
         if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
       return [nodes.nameOf(node)];
@@ -107,14 +122,27 @@ export class Registry {
     return (await Promise.all(unconfirmed)).flat();
   }
 
-  async remove(name: string, by: Principal, action: ChangeAction): Promise<void> {
-    const { platform, records } = this.#parts;
+  async remove(name: string, by: Principal, action: ChangeAction, dryRun = false): Promise<void> {
+    const { platform, permissions } = this.#parts;
+    const removal = this.#removal(name, by, action);
+    if (permissions.isClosedTo(name, by))
+      throw new Fault(errors['RN-SERVICE-004'], `${name} is protected, so stopping it needs an admin's key or an approval`, {
+        next: `Run \`robonet service stop ${name}\`, which requests the approval.`,
+      });
+    if (!dryRun && !(await platform.store.transact(removal)).succeeded) throw conflict(name);
+  }
+
+  #hostsOf(name: string): string[] {
+    return this.#parts.records.placementOf(name).replicas.map(({ node }) => node);
+  }
+
+  #removal(name: string, by: Principal, action: ChangeAction): Transaction<unknown> {
+    const { platform, records, permissions } = this.#parts;
     const { checks, writes } = this.#record(name, records.find(name), action, null, platform.authority.sign(by, subjectOf(name, null)));
     const stopped = records.histories.local.list('').entries.filter(({ key }) => records.definitions.local.get(key) === undefined);
     const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
     const keys = [KEYS.definitions + name, KEYS.placements + name, ...expired.map(({ key }) => KEYS.histories + key)];
-    const deletions = keys.map((key): Write<unknown> => ({ kind: 'delete', key }));
-    if (!(await platform.store.transact({ checks, writes: [...deletions, ...writes] })).succeeded) throw conflict(name);
+    return { checks, writes: [...keys.map((key): Write<unknown> => ({ kind: 'delete', key })), ...writes, ...permissions.protect(name, null, by)] };
   }
 
   /** The part that all changes share: the history entry, and the end of the approvals that the change withdraws. */

@@ -90,7 +90,8 @@ export class Scheduler {
   async #observe(replica: Placement['replicas'][number], running: Assignment | undefined, reports: Reports): Promise<ObservedReplica> {
     if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
     const status = (await reports(replica.node))?.replicas.find(({ name, version }) => name === running.name && version === running.version);
-    return { ...replica, standing: this.#standing(replica.node, running), condition: conditionOf(status), hasData: this.#hasData(replica.node, running.name) };
+    const standing = this.#standing(replica.node, running);
+    return { ...replica, standing, condition: conditionOf(status), earlyFailures: status?.earlyFailures, hasData: this.#hasData(replica.node, running.name) };
   }
 
   #hasData(node: string, name: string): boolean {

@@ -8,10 +8,9 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { MINUTE } from '#core/time/time.ts';
 import { MAIN_CONTAINER } from './containers.ts';
 import type { ServiceView } from './contract.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { conditionOfStop, stopAndWait } from './stop-service.ts';
 import { portsOf } from './versions.ts';
 
 const PORTS_SHOWN = 4;
@@ -70,9 +69,10 @@ export async function stopService(invocation: Invocation, context: VerbContext):
   const name = invocation.argument(0) ?? '';
   if (invocation.flag('dryRun')) {
     const nodes = (await client.call('services.list', { name }, { signal })).flatMap(({ replicas }) => replicas.map(({ node }) => node));
-    return sayWould(context, printable(`remove ${name}${nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`}`));
+    const where = nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`;
+    return sayWould(context, printable(`remove ${name}${where}${await conditionOfStop(client, name, context)}`));
   }
-  const { unconfirmed } = await client.call('services.stop', { name }, { signal, timeoutMs: LIMITS.stopTimeoutMsMax + MINUTE });
+  const unconfirmed = await stopAndWait(client, name, context);
   output.document('service-stop', { name, unconfirmed });
   output.line(`Removed ${name}.`);
   if (unconfirmed.length === 0) return EXIT.ok;

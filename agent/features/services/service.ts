@@ -1,5 +1,7 @@
 /** The services feature inside the running agent. */
 import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/protected-services.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { Changes } from './changes.ts';
@@ -71,17 +73,23 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     if (first === undefined) throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, { effect: 'Nothing was changed.' });
     return [first, ...others];
   };
+  const checkRights = (name: string, principal: Principal, action: string): void => {
+    if (parts.permissions.isClosedTo(name, principal)) throw onlyAdmins(name, action, principal);
+  };
   return {
     api: {
       'services.images': () => imagesInUse(parts),
       'services.missing-paths': ({ node, paths }, { principal, signal }) =>
         platform.as(principal).rpc.call(node, 'services.missing-here', { paths }, { signal }),
-      'services.exec': ({ node, input, ...command }, { principal, body, signal }) =>
-        platform
-          .as(principal)
-          .streams.open(node ?? hostsOf(command.name)[0], 'services.exec-here', command, { signal, upload: input === undefined ? body : [Buffer.from(input)] }),
-      'services.restart-container': async (target, { principal, signal }) => {
-        for (const node of hostsOf(target.name))
+      'services.exec': ({ node, input, ...command }, { principal, body, signal }) => {
+        checkRights(command.name, principal, 'run commands in it');
+        const upload = input === undefined ? body : [Buffer.from(input)];
+        return platform.as(principal).streams.open(node ?? hostsOf(command.name)[0], 'services.exec-here', command, { signal, upload });
+      },
+      'services.restart-container': async ({ dryRun, ...target }, { principal, signal }) => {
+        checkRights(target.name, principal, 'restart its containers');
+        const hosts = hostsOf(target.name);
+        for (const node of dryRun ? [] : hosts)
           await platform.as(principal).rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
         return null;
       },
@@ -90,6 +98,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.scale': ({ name, replicas }, { principal }) => registry.edit(name, principal, ({ value }) => ({ ...value.spec, replicas: Number(replicas) })),
       'services.rollback': ({ name }, { principal }) => registry.rollBack(name, principal),
       'services.stop': async ({ name }, { principal, signal }) => ({ unconfirmed: await registry.stop(name, principal, signal) }),
+      'services.request-stop': ({ name, dryRun }, { principal }) => registry.requestStop(name, principal, dryRun),
+      'services.await-stop': async ({ name, nodes: hosts }, { signal }) => ({ unconfirmed: await registry.awaitStop(name, hosts, signal) }),
       'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
       'services.revert-node': (input, { principal }) => changes.revert(input, principal),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
@@ -103,7 +113,10 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       },
     },
     rpc: {
-      'services.missing-here': ({ paths }) => missingPaths(paths),
+      'services.missing-here': ({ paths }, { from, principal }) => {
+        if (from === members.self().aid || platform.authority.actsAsAdmin(principal)) return missingPaths(paths);
+        throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
+      },
       'services.restart-here': (target, { principal }) => restartContainer(parts, target, principal),
       'services.report': () => local.report(),
       'services.folders': async () => [...(await folders.list())],

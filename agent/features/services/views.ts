@@ -68,6 +68,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     unplaced: usable.length < spec.replicas ? await nodes.whyNone(others, name, spec, reports) : null,
     stalled,
     author: author === undefined ? null : describePrincipal(author),
+    isProtected: parts.permissions.isProtected(name),
     leftBehind: leftBehind(parts, name).map(({ node, path }) => ({ node: nodes.nameOf(node), path })),
   };
   return { ...view, state: stateOf(view) };

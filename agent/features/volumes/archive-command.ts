@@ -41,7 +41,10 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
       next: 'Name a new file.',
     });
   const [view] = await client.call('volumes.list', { volume }, { signal });
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`write ${volume} to ${file}`));
+  if (invocation.flag('dryRun')) {
+    await Array.fromAsync(client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot'), dryRun: true }, { signal }));
+    return sayWould(context, printable(`write ${volume} to ${file}`));
+  }
   if (view?.kind === 'local') output.note('A local volume has no snapshots. The archive is consistent only if the service is stopped.');
   const total = { bytes: 0 };
   const archive = withProgress(client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot') }, { signal }), context, total);

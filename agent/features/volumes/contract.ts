@@ -114,7 +114,7 @@ export const contract = {
       summary: 'A volume as a tar archive.',
       role: 'admin',
       risk: 'read',
-      input: z.strictObject({ volume: reference, snapshot: snapshotId.optional() }),
+      input: z.strictObject({ volume: reference, snapshot: snapshotId.optional(), dryRun }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },

@@ -107,11 +107,11 @@ export class Requests {
     return this.#peers.rpc.call(this.#holderOf(found), 'volumes.snapshot', { service: found.service }, { signal: this.#signal, timeoutMs: LIMITS.stallMsMax });
   }
 
-  async *export({ volume, snapshot }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {
+  async *export({ volume, snapshot, dryRun }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {
     const found = find(this.#parts, volume);
     const [service, name] = this.#single(found);
     const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
-    yield* this.#peers.streams.open(node, 'volumes.pack', { service, name, snapshot }, { signal: this.#signal });
+    if (!dryRun) yield* this.#peers.streams.open(node, 'volumes.pack', { service, name, snapshot }, { signal: this.#signal });
   }
 
   async remove({ volume, reason, dryRun }: Input<'volumes.remove'>): Output<'volumes.remove'> {

@@ -1,6 +1,7 @@
 /** The volumes feature inside the running agent. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ChangeWatch } from './change-watch.ts';
@@ -14,6 +15,7 @@ import { holdingsOn, Problems } from './problems.ts';
 import { swapFor } from './record-writes.ts';
 import { isEmpty, KEYS, volumeSet } from './records.ts';
 import { Requests } from './requests.ts';
+import { checkRights, protectImport } from './rights.ts';
 import { find, inventoryOf, listSnapshots, listVolumes } from './views.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
@@ -28,17 +30,25 @@ export function start(platform: Platform): Service<'volumes'> {
   health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => pool.maintain());
   health.every('deleting removed volumes', LIMITS.roundMs, () => local.deleteRemoved());
   round();
+  const permitted = (action: Parameters<typeof checkRights>[3], volume: string, context: ApiContext): Requests => {
+    checkRights(parts, volume, context.principal, action);
+    return new Requests(parts, context);
+  };
 
   return {
     api: {
       'volumes.list': ({ volume }) => listVolumes(parts, volume),
       'volumes.snapshots': ({ volume }) => listSnapshots(parts, find(parts, volume)),
       'volumes.inventory': () => inventoryOf(parts),
-      'volumes.checkpoint': (input, context) => new Requests(parts, context).checkpoint(input),
-      'volumes.move': (input, context) => new Requests(parts, context).move(input),
-      'volumes.restore': (input, context) => new Requests(parts, context).restore(input),
-      'volumes.import': (input, context) => new Requests(parts, context).import(input, context.body),
-      'volumes.export': (input, context) => new Requests(parts, context).export(input),
+      'volumes.checkpoint': (input, context) => permitted('export', input.volume, context).checkpoint(input),
+      'volumes.move': (input, context) => permitted('move', input.volume, context).move(input),
+      'volumes.restore': (input, context) => permitted('replace', input.volume, context).restore(input),
+      'volumes.import': async (input, context) => {
+        const requests = permitted('replace', input.volume, context);
+        if (!input.dryRun) await protectImport(parts, input.volume, context.principal);
+        return requests.import(input, context.body);
+      },
+      'volumes.export': (input, context) => permitted('export', input.volume, context).export(input),
       'volumes.remove': (input, context) => new Requests(parts, context).remove(input),
       'volumes.dismiss': (input, context) => new Requests(parts, context).dismiss(input),
     },

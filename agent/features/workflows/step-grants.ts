@@ -77,13 +77,13 @@ export class StepGrants {
   reconcile(): void {
     if (!this.#file.isInUse) return;
     const { saved, active, runs } = this.#repository;
-    const now = this.#platform.clock.now().wall;
+    const cutoff = this.#platform.state.retention.cutoff(UNUSED_MS_MAX);
     const before = this.#list();
     const after = before.flatMap((grant): Held[] => {
       const { workflow, version, isSaved, usedBy, at } = grant;
       if (isSaved && saved.get(workflow)?.version === version) return [{ ...grant, usedBy: workflow }];
-      if (usedBy === undefined) return now - at < UNUSED_MS_MAX ? [grant] : [];
-      if (!isSaved) return (runs.get(usedBy)?.endedAt ?? null) === null && (active.get(usedBy) !== undefined || now - at < UNUSED_MS_MAX) ? [grant] : [];
+      if (usedBy === undefined) return at >= cutoff ? [grant] : [];
+      if (!isSaved) return (runs.get(usedBy)?.endedAt ?? null) === null && (active.get(usedBy) !== undefined || at >= cutoff) ? [grant] : [];
       // Its unfinished runs keep it.
       return active.keys().flatMap((run) => (runs.get(run)?.version === version ? [{ ...grant, isSaved: false, usedBy: run }] : []));
     });

@@ -3,13 +3,32 @@ import type { Log } from '#core/log/log.ts';
 
 /** Shorter lines of a multi-line secret, such as `}`, are too common to mask. */
 const LINE_CHARACTERS_MIN = 8;
+const FIELD_CHARACTERS_MIN = 6;
+
+/** A secret with many values, such as an app's, also holds paths and words like `true`, which must stay readable. */
+function privateFieldsOf(secret: string): readonly string[] {
+  let fields: object;
+  try {
+    fields = secret.startsWith('{') ? (JSON.parse(secret) as object) : {};
+  } catch {
+    return [];
+  }
+  return Object.entries(fields).flatMap(([name, value]: [string, unknown]) => {
+    if (typeof value !== 'string') return [];
+    const isRandom = /^(?=.*\d)(?=.*[a-z])[\w+=-][\w+/=-]{15,}$/i.test(value);
+    const text = isRandom || /pass|pwd|secret|token|key|salt|credential|webhook|dsn/i.test(name) ? value : '';
+    const inUrl = /:\/\/[^/:@]*:([^/@]+)@/.exec(value)?.[1] ?? '';
+    return [text, text.trim(), inUrl].filter(({ length }) => length >= FIELD_CHARACTERS_MIN);
+  });
+}
 
 export class Redactor {
   /** Longest first, so that a secret that contains another is masked whole. */
   #forms: readonly string[] = [];
 
-  /** Covers the value, each of its lines, and its JSON, URL and base64 forms. */
+  /** Covers the value, each of its lines, and its JSON, URL and base64 forms; in a JSON object, also the fields that look private. */
   add(secret: string): void {
+    for (const field of privateFieldsOf(secret)) this.add(field);
     const lines = secret.split(/\r?\n/).filter((line) => line.trim().length >= LINE_CHARACTERS_MIN);
     const encoded = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret), Buffer.from(secret).toString('base64')];
     this.#forms = [...new Set([...this.#forms, secret, ...lines, ...encoded])].filter((form) => form !== '').sort((a, b) => b.length - a.length);

@@ -43,6 +43,9 @@ export function isSuspended({ access, role }: NodeView): boolean {
   return access?.suspended != null || role === 'quarantine';
 }
 
+/** The subject of the problem `SENTINEL_RESTRICTED` once more than half of the other members restrict this node. */
+export const RESTRICTED_BY_MAJORITY = 'majority';
+
 /** A node cannot know how much trust it has earned with the others. */
 function mayHost(node: NodeView): boolean {
   return node.access?.rights.host !== false || (node.self && node.role === 'member' && !isSuspended(node));

@@ -3,11 +3,11 @@ import { Health } from '#agent/features/services/health.ts';
 import { SERVICE_LIMITS as LIMITS } from '#agent/features/services/limits.ts';
 import { conditionOf, type ObservedReplica, type Plan, plan } from '#agent/features/services/plan.ts';
 
-/** `deaf` runs but never passes its health check. `crashes-soon` and `crashes-late` pass it first. */
-export type Behaviour = 'good' | 'crashes' | 'crashes-soon' | 'crashes-late' | 'deaf';
+/** `deaf` runs but never passes its health check. `crashes-soon`, `-late` and `-later` pass it first. */
+export type Behaviour = 'good' | 'crashes' | 'crashes-soon' | 'crashes-late' | 'crashes-later' | 'deaf';
 
 const START_PERIOD_MS = 20_000;
-const CRASH_MS: Partial<Record<Behaviour, number>> = { crashes: 0, 'crashes-soon': 8_000, 'crashes-late': 20_000 };
+const CRASH_MS: Partial<Record<Behaviour, number>> = { crashes: 0, 'crashes-soon': 8_000, 'crashes-late': 20_000, 'crashes-later': 240_000 };
 /** How long an unreachable node counts as expected back. */
 const AWAY_MS = 6_000;
 
@@ -85,7 +85,7 @@ export class Cluster {
         .map((node): ObservedReplica => {
           const standing = this.isReachable(node) ? 'up' : this.now - node.seenAt < AWAY_MS ? 'away' : 'lost';
           const status = standing === 'up' && node.process?.version === replica.version ? node.process.health.status : undefined;
-          return { ...replica, standing, condition: conditionOf(status), hasData: node.hasData };
+          return { ...replica, standing, condition: conditionOf(status), earlyFailures: status?.earlyFailures, hasData: node.hasData };
         }),
     );
     this.placement = plan({ ...this.placement, count: this.count, version: this.version, replicas, candidates: () => usable });

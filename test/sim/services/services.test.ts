@@ -6,9 +6,9 @@ test('the service scheduler keeps its invariants for 300 seeds', () => {
   for (let seed = 0; seed < 300; seed += 1) expect(() => simulateService(seed)).not.toThrow();
 });
 
-test.each([1, 2, 3, 4].flatMap((count) => [true, false].map((writesData) => [count, writesData])))(
-  'a version that crashes after passing its checks gives way to the healthy one: %i replicas, data: %s',
-  (count, writesData) => {
+test.each([1, 2, 3, 4].flatMap((count) => [true, false].flatMap((writesData) => ['crashes-late', 'crashes-later'].map((how) => [count, writesData, how]))))(
+  'a version that crashes after passing its checks gives way to the healthy one: %i replicas, data: %s, %s',
+  (count, writesData, behaviour) => {
     const cluster = new Cluster(
       ['a', 'b', 'c', 'd'].map((name) => new SimNode(name, 0)),
       count,
@@ -22,8 +22,12 @@ test.each([1, 2, 3, 4].flatMap((count) => [true, false].map((writesData) => [cou
       return cluster.placement;
     };
     const before = runFor(50).replicas;
-    cluster.behaviours.set((cluster.version = 'v1'), 'crashes-late');
-    expect(runFor(300)).toMatchObject({ replicas: writesData ? before : before.map(() => ({ version: 'v0' })), proven: ['v0'], failed: ['v1'] });
+    cluster.behaviours.set((cluster.version = 'v1'), behaviour);
+    expect(runFor(behaviour === 'crashes-late' ? 300 : 600)).toMatchObject({
+      replicas: writesData ? before : before.map(() => ({ version: 'v0' })),
+      proven: ['v0'],
+      failed: ['v1'],
+    });
     expect(cluster.healthy()).toHaveLength(count);
   },
 );

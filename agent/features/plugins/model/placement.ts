@@ -1,4 +1,5 @@
-import { eligibility, isSuspended } from '#agent/platform/workloads/eligibility.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { eligibility, isSuspended, RESTRICTED_BY_MAJORITY } from '#agent/platform/workloads/eligibility.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 /**
@@ -7,4 +8,11 @@ import type { NodeView } from '#mesh/node/state/views.ts';
  */
 export function prohibitionOf(node: NodeView): string | undefined {
   return isSuspended(node) ? eligibility(node, { kind: 'plugin', on: [], needs: '' }).prohibitions[0] : undefined;
+}
+
+/** Why this node must stop its plugins. No scheduler does that for it, and it may no longer receive the store. */
+export function ownProhibition(platform: Pick<Platform, 'members' | 'node' | 'problems'>): string | undefined {
+  if (platform.node.status().state === 'refused') return 'the mesh refuses this node';
+  const isRestricted = platform.problems().some(({ code, subject }) => code === 'SENTINEL_RESTRICTED' && subject === RESTRICTED_BY_MAJORITY);
+  return isRestricted || isSuspended(platform.members.self()) ? 'this node is quarantined or suspended' : undefined;
 }

@@ -8,6 +8,7 @@ import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+import { ownProhibition } from '../model/placement.ts';
 import { SCRIPT_SKILL } from '../model/tiers.ts';
 import { savedStateOf } from './broker.ts';
 import { asExecution } from './runtime.ts';
@@ -79,7 +80,8 @@ export class LocalPlugins {
         this.supervisors.set(entry.key, new Supervisor(this.#parts, entry, join(this.#dataFolder, entry.value.id), this.sync));
       this.supervisors.get(entry.key)?.inspect(entry);
     }
-    for (const supervisor of this.supervisors.values()) supervisor.reconcile(authors, this.suspension);
+    const suspension = this.suspension ?? (wanted.length === 0 ? undefined : ownProhibition(platform));
+    for (const supervisor of this.supervisors.values()) supervisor.reconcile(authors, suspension);
     this.#announce();
     if (this.#isPublishing) return;
     this.#isPublishing = true;

@@ -1,0 +1,69 @@
+/** Makes a dry run fail for an operator whose role would fail the real command, even if the dry run itself only reads. */
+import type { ApiMethod } from '#agent/platform/contract.ts';
+import type { VerbSpec } from '#core/node/command-line/verb.ts';
+import { clientFor } from './connection.ts';
+
+/** By method, the commands that cannot succeed without it. A dry run that calls the method itself needs no entry. */
+export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = {
+  'access.allow': 'node allow',
+  'access.policy': 'policy rights',
+  'access.verify': 'node verify',
+  approve: 'approve',
+  'approvals.request': 'image setup, task grant, task revoke',
+  'backups.record': 'store backup',
+  blink: 'blink',
+  'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
+  deny: 'deny',
+  drain: 'node drain',
+  'federation-card': 'federation card',
+  'federation-run': 'federation run',
+  'files.download': 'file get',
+  'files.upload': 'file put',
+  'forge.add': 'forge add, forge serve',
+  'forge.endpoint': 'forge api',
+  'forge.remove': 'forge remove',
+  'images.tag': 'image push',
+  invite: 'invite',
+  'objects.get': 'store get',
+  'objects.put': 'store put',
+  'objects.remove': 'store rm',
+  'plugins.set-author': 'plugin trust, plugin revoke',
+  'pools.acquire': 'semaphore run',
+  'pools.barrier': 'barrier wait',
+  'pools.drain': 'pool drain',
+  'pools.map': 'map',
+  'pools.submit': 'pool submit',
+  'pools.undeploy': 'worker stop',
+  'pools.work': 'worker start',
+  'revoke-invitation': 'invite revoke',
+  run: 'run, plugin script',
+  's3.enable': 'store s3',
+  'schedule-remove': 'schedule remove',
+  'schedule-run': 'schedule run',
+  'secrets.revoke': 'secret revoke',
+  'secrets.set': 'name certificate',
+  'sentinel.mode': 'sentinel mode',
+  'sentinel.release': 'sentinel release',
+  'services.stop': 'service stop, app down',
+  'task-cancel': 'task cancel',
+  'terminal.forward': 'forward',
+  'terminal.open': 'shell',
+  'voice.configure': 'voice phrase add, voice phrase remove',
+  'workflows.run': 'workflow run',
+};
+
+const methods = new Map(Object.entries(COMMANDS_BY_METHOD).flatMap(([method, commands]) => commands.split(', ').map((command) => [command, method] as const)));
+
+export function checkingRights(verb: VerbSpec, path: string = verb.name): VerbSpec {
+  const { run, verbs } = verb;
+  const method = methods.get(path);
+  const checked = verbs === undefined ? verb : { ...verb, verbs: verbs.map((each) => checkingRights(each, `${path} ${each.name}`)) };
+  if (method === undefined || run === undefined) return checked;
+  return {
+    ...checked,
+    run: async (invocation, context) => {
+      if (invocation.flag('dryRun')) await clientFor(invocation).checkRole(method, context.signal);
+      return run(invocation, context);
+    },
+  };
+}

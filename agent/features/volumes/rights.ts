@@ -1,0 +1,22 @@
+/** Who may read, replace and move the volumes of a protected service. */
+import type { Principal } from '#agent/platform/principal.ts';
+import { isProtected, onlyAdmins, protect } from '#agent/platform/protected-services.ts';
+import type { Parts } from './parts.ts';
+import { serviceName } from './records.ts';
+import { find } from './views.ts';
+
+const serviceOf = (parts: Parts, reference: string): string => (reference.includes('/') ? (reference.split('/')[0] ?? '') : find(parts, reference).service);
+
+/** A scheduled backup acts as the agent. */
+export function checkRights(parts: Parts, reference: string, principal: Principal, action: 'export' | 'replace' | 'move'): void {
+  if (principal.kind === 'agent' || parts.platform.authority.actsAsAdmin(principal)) return;
+  const service = serviceOf(parts, reference);
+  if (isProtected(parts.platform, service)) throw onlyAdmins(service, `${action} its volumes`, principal);
+}
+
+/** Call it before the import. Otherwise any member could read an admin's data by starting a service of that name. */
+export async function protectImport(parts: Parts, reference: string, principal: Principal): Promise<void> {
+  if (!parts.platform.authority.isAdmin(principal)) return;
+  const service = serviceName.safeParse(serviceOf(parts, reference)).data;
+  if (service !== undefined) await protect(parts.platform, service);
+}

@@ -1,0 +1,25 @@
+/** The services whose definition and data need an admin's key or an approval (docs/internals/authority.md#protected-services). */
+import { Fault } from '#core/errors/fault.ts';
+import type { Platform } from './feature.ts';
+import { pack } from './payload.ts';
+import { describePrincipal, type Principal } from './principal.ts';
+
+/** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
+export const PROTECTED_KEYS = 'trusted/protected/';
+
+export const USE_ADMIN_KEY = "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
+
+const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service}`;
+
+export function isProtected({ store }: Pick<Platform, 'store'>, service: string): boolean {
+  return store.raw.local.get(keyOf(service)) !== undefined;
+}
+
+export async function protect(platform: Pick<Platform, 'store'>, service: string): Promise<void> {
+  if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
+}
+
+/** `action` completes "only an admin may". */
+export function onlyAdmins(service: string, action: string, principal: Principal): Fault {
+  return new Fault('RN-MESH-131', `${service} is protected, so only an admin may ${action}; ${describePrincipal(principal)} is none`, { next: USE_ADMIN_KEY });
+}
