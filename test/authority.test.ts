@@ -202,6 +202,14 @@ describe('authority', { timeout: 120_000 }, () => {
     webhook.close();
   });
 
+  it('warns of a receiver whose secret is not set', async () => {
+    const path = file('unset.yaml', { receivers: [{ webhook: 'http://127.0.0.1:1/', secret: 'absent' }] });
+    expect(await mesh.agents[1].robonet(['alerts', 'apply', path, '--dry-run'])).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('the secret absent is not set'),
+    });
+  });
+
   it('masks a replaced secret after a restart, and lists it when its node leaves', async () => {
     await setSecret('db', 'db-password-4712');
     await mesh.agents[0].stop();

@@ -12,7 +12,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { endWords, lastEnd } from './last-end.ts';
 import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
-import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES } from './protocol.ts';
+import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
 
 /** Where the agent listens unless told otherwise. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
@@ -48,6 +48,10 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
   checkRole(method: string, signal: AbortSignal): Promise<void>;
   /** The latest call that returned this high-risk request. */
   originOf(request: string): SentCall | undefined;
+  /** Whether a call has changed something, or `noteChange` was called. A request that waits for approval is no change. */
+  hasChanged(): boolean;
+  /** Records a change that no response shows, such as a local file that was written. */
+  noteChange(): void;
   /** Past events (at most `limit`, oldest first), then new ones until the signal or the agent ends the stream. */
   follow(limit: number, onEvent: (event: EventRecord) => void, signal: AbortSignal): Promise<void>;
 }
@@ -59,15 +63,21 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
   const nodeOf = async (): Promise<string> => String((await Array.fromAsync(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })))[0]);
   const target = { path, remote, session: async () => sessions?.(nodeOf) };
   const origins = new Map<string, SentCall>();
+  let hasChanged = false;
+  const noteChange = (): void => void (hasChanged = true);
   const call = async (method: string, input: unknown, options: ClientOptions = {}): Promise<unknown> => {
-    for await (const result of exchange(target, `/v1/${method}`, input, { timeoutMs: options.body === undefined ? ANSWER_MS_MAX : 0, ...options })) {
+    let isWrite = false;
+    const timeoutMs = options.body === undefined ? ANSWER_MS_MAX : 0;
+    for await (const result of exchange(target, `/v1/${method}`, input, { timeoutMs, ...options }, () => (isWrite = true))) {
       const id = (result as { request?: unknown } | null)?.request;
       if (typeof id === 'string') origins.set(id, { method, input });
+      else hasChanged ||= isWrite && !Object.values(input ?? {}).some((value) => typeof value === 'string' && origins.has(value));
       return result;
     }
     throw new Fault('RN-AGENT-009', "the agent's response is empty");
   };
-  const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> => exchange(target, `/v1/${method}`, input, options);
+  const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> =>
+    exchange(target, `/v1/${method}`, input, options, noteChange);
   return {
     // The agent's contracts give these results their types.
     ...({ call, stream } as ApiCaller<ClientOptions>),
@@ -82,6 +92,8 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
       }
     },
     originOf: (id) => origins.get(id),
+    hasChanged: () => hasChanged,
+    noteChange,
     async follow(limit, onEvent, signal) {
       for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));
     },
@@ -94,6 +106,7 @@ async function* exchange(
   url: string,
   input: unknown,
   { timeoutMs = 0, signal, body }: ClientOptions,
+  onWrite?: () => void,
 ): AsyncIterable<unknown> {
   const remote = await target.remote();
   const wasAborted = signal?.aborted === true;
@@ -119,13 +132,13 @@ async function* exchange(
   if (body === undefined) sent.end(JSON.stringify(input));
   else upload(body, sent).catch(fail);
   try {
-    yield* readResponse(await responded);
+    const response = await responded;
+    if (response.statusCode === 200 && WRITE_HEADER in response.headers) onWrite?.();
+    yield* readResponse(response);
   } catch (error) {
     if (failure !== undefined || isFault(error)) throw failure ?? error;
     if (remote !== undefined) throw connectionLost(error, remote);
-    throw new Fault('RN-AGENT-001', `the connection to the agent was lost: ${messageOf(error)}`, {
-      effect: "The request may have been partly applied. The agent's stored state is consistent.",
-    });
+    throw localConnectionLost(error);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', interrupt);
@@ -185,12 +198,22 @@ function connectionLost(error: unknown, { member }: Endpoint): Fault {
   });
 }
 
+function localConnectionLost(error: unknown): Fault {
+  return new Fault('RN-AGENT-001', `the connection to the agent was lost: ${messageOf(error)}`, {
+    cause: error,
+    effect: "The request may have been partly applied. The agent's stored state is consistent.",
+  });
+}
+
 function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
   switch (error.code) {
     case 'ENOENT':
       return notRunning(path, `there is no socket at ${path}`, error);
     case 'ECONNREFUSED':
       return notRunning(path, `nothing is listening on ${path} (left behind by a killed agent)`, error);
+    case 'ECONNRESET':
+    case 'EPIPE':
+      return localConnectionLost(error);
     case 'EACCES':
     case 'EPERM':
       return new Fault('RN-AGENT-003', `user ${String(process.getuid?.() ?? 'unknown')} may not use ${path}`, { cause: error });

@@ -11,6 +11,9 @@ export const INPUT_HEADER = 'robonet-input';
 /** Carries an operator's session token. `GET /v1/node` returns the identity to sign it for. */
 export const SESSION_HEADER = 'robonet-session';
 
+/** Present in the response of a method that changes something, unless it was a dry run. */
+export const WRITE_HEADER = 'robonet-write';
+
 /** The trailer that carries an error, as base64url JSON, once a streamed response has begun. */
 export const ERROR_TRAILER = 'robonet-error';
 

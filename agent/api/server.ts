@@ -16,7 +16,7 @@ import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
-import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES } from './protocol.ts';
+import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
 import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
 
@@ -120,6 +120,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+  if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true) response.setHeader(WRITE_HEADER, '1');
   const result = await route.invoke(input, { principal, signal: disconnected.signal, body });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);

@@ -16,7 +16,19 @@ export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[
     assert(parent !== undefined, `the command ${group.parent} exists`);
     parent.verbs = [...(parent.verbs ?? []), ...group.commands];
   }
-  return commands.map((command) => checkingRights(acceptingYes(command)));
+  return commands.map((command) => reportingEarlierSteps(checkingRights(acceptingYes(command))));
+}
+
+function reportingEarlierSteps(verb: VerbSpec): VerbSpec {
+  const { run, verbs } = verb;
+  const guarded: VerbSpec['run'] = async (invocation, context) => {
+    try {
+      return await run?.(invocation, context);
+    } catch (error) {
+      throw (await import('./connection.ts')).withEarlierSteps(error, invocation);
+    }
+  };
+  return { ...verb, ...(run !== undefined && { run: guarded }), ...(verbs !== undefined && { verbs: verbs.map(reportingEarlierSteps) }) };
 }
 
 /**

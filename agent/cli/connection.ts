@@ -16,6 +16,7 @@ export const socketOption: OptionSpec = { flags: '--socket <path>', text: `the a
 export const contextOption: OptionSpec = { flags: '--context <name>', text: 'a mesh saved with `robonet context add`, or `local`', env: 'ROBONET_CONTEXT' };
 
 const clients = new WeakMap<Invocation, AgentClient>();
+const localClients = new WeakMap<Invocation, AgentClient>();
 
 const START_MS_MAX = 15_000;
 const POLL_MS = 100;
@@ -35,7 +36,18 @@ export function clientFor(invocation: Invocation): AgentClient {
 export function localClient(invocation: Invocation): AgentClient {
   if ((invocation.text('context') || 'local') !== 'local')
     throw new Fault('RN-CLI-001', 'this command works only on the node itself', { next: 'Run it there, without --context.' });
-  return createClient(socketPath(invocation), undefined, sessionSource(invocation.env));
+  const client = localClients.get(invocation) ?? createClient(socketPath(invocation), undefined, sessionSource(invocation.env));
+  localClients.set(invocation, client);
+  return client;
+}
+
+/** A fault's effect describes one step. "Nothing was changed" would be false of a command whose earlier steps succeeded. */
+export function withEarlierSteps(error: unknown, invocation: Invocation): unknown {
+  const hasChanged = [clients, localClients].some((known) => known.get(invocation)?.hasChanged() === true);
+  if (!hasChanged || !isFault(error) || !/^Nothing (?:was|has) /.test(error.effect)) return error;
+  const { code, title, why, retry, exit, next, message } = error;
+  const effect = `The earlier steps of this command stay in effect. In the step that failed, n${error.effect.slice(1)}`;
+  return new Fault({ code, title, why, retry, exit, effect, next }, message, { cause: error.cause ?? error });
 }
 
 function selectClient(socket: string | undefined, name: string | undefined, env: Environment): AgentClient {

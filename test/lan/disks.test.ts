@@ -26,6 +26,11 @@ test('a hung network mount is reported, and holds up neither commands nor a rest
   expect(await sh('robonet ask disk')).toContain('/mnt/nas');
   expect(await sh('robonet doctor; true')).toContain('DISK_UNAVAILABLE');
   expect(await sh('robonet run -- echo done')).toContain('done');
+  await sh('ln -s /mnt/nas /srv/share');
+  for (const folder of ['/mnt/nas', '/srv/share/data']) expect(await sh(`robonet store disk ${folder} 2>&1; true`)).toContain('network or FUSE file system');
+  await sh('for job in "put /mnt/nas/photos" "backup /mnt/nas/backup"; do setsid -f robonet store $job </dev/null >/dev/null 2>&1; done');
+  await sh('robonet store backup /mnt/nas/daily --on box --every 1d >/dev/null; sleep 3');
+  expect(await sh('echo kept | robonet store put - note; robonet store get note -')).toContain('kept');
   await sh('systemctl restart robonet');
   await until('status names it again', isNamed, 60_000);
 }, 240_000);

@@ -38,6 +38,7 @@ const inEffect = z.object({
   receivers: z.array(z.string()),
   repeatMs: z.number(),
   heartbeat: z.string().optional().describe('its host'),
+  unsetSecrets: z.array(z.string()).optional().describe('secrets that a receiver names and that are not set'),
 });
 const applied = inEffect.extend({
   request: z.string().nullable().optional().describe('set if a receiver names a secret: the rules apply once this is approved'),
@@ -66,8 +67,8 @@ export const contract = {
     'alerts.relay': {
       summary: 'Send an alert to a receiver that the coordinator cannot reach. Null if it was accepted.',
       access: 'work',
-      input: z.object({ receiver: z.string().max(64), alert: alertView }),
-      output: z.object({ reason: z.string().max(200), isRefusal: z.boolean(), retryAfterMs: z.number() }).nullable(),
+      input: z.object({ receiver: z.string().max(64), alert: alertView, reached: z.array(z.string()).optional() }),
+      output: z.object({ reason: z.string().max(200), isRefusal: z.boolean(), retryAfterMs: z.number(), accepted: z.array(z.string()).optional() }).nullable(),
     },
     'alerts.unsaved': { summary: 'Alerts that this node could not write to the store.', access: 'read', input: z.object({}), output: z.array(alertRecord) },
     'alerts.mark': { summary: 'Acknowledge an alert.', access: 'read', input: z.object({ id: ruleName, by: z.string().max(80) }), output: alertRecord },

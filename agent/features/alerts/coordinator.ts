@@ -17,6 +17,8 @@ import { send } from './sender.ts';
 
 type Notification = ParsedInputOf<Rpc['alerts.publish']>;
 
+const idOf = ({ id, sequence }: Alert): string => `${id} ${String(sequence)}`;
+
 export class Coordinator {
   readonly #platform: Platform;
   readonly #store: AlertStore;
@@ -25,6 +27,8 @@ export class Coordinator {
   readonly #nextAttempt = new Map<string, { readonly at: number; readonly failures: number; readonly isThrottled?: boolean }>();
   /** By alert id and sequence: when this node first tried to deliver it. Monotonic. */
   #firstTried = new Map<string, number>();
+  /** By alert id, sequence and receiver: the e-mail recipients who have it already. */
+  readonly #reached = new Map<string, readonly string[]>();
   #storeFailingSince: number | undefined;
   #blackout: string | undefined;
   #role: 'none' | 'leader' | 'deputy' = 'none';
@@ -78,7 +82,10 @@ export class Coordinator {
         throw new Fault(errors['RN-ALERT-003'], `${String(LIMITS.historyMax)} notifications are already waiting for delivery`);
       this.#store.set(alert);
     }
-    return { id, receivers: settings.receivers.filter((receiver) => receiverKey(receiver) in alert.pending).map(receiverName) };
+    return {
+      id,
+      receivers: settings.receivers.filter((receiver) => receiverKey(receiver) in alert.pending).map((receiver) => receiverName(receiver, settings)),
+    };
   }
 
   async #ensureCoordinating(): Promise<void> {
@@ -166,7 +173,8 @@ export class Coordinator {
     const unsaved = this.#store.unsaved;
     // Those that have not failed go first, so that one rejected message does not block the others.
     const deliveries = this.#store.list().flatMap((alert) => Object.entries(alert.pending).map(([key, error]) => ({ alert, key, error })));
-    const idOf = ({ id, sequence }: Alert): string => `${id} ${String(sequence)}`;
+    const waiting = new Set(deliveries.map(({ alert, key }) => `${idOf(alert)} ${key}`));
+    for (const delivery of this.#reached.keys()) if (!waiting.has(delivery)) this.#reached.delete(delivery);
     this.#firstTried = new Map(deliveries.map(({ alert }) => [idOf(alert), this.#firstTried.get(idOf(alert)) ?? mono]));
     for (const { alert, key, error } of deliveries.reverse().sort((a, b) => Number(a.error !== null) - Number(b.error !== null))) {
       // Stored deliveries are left to the leader, which may be working on the other side of a partition.
@@ -186,17 +194,20 @@ export class Coordinator {
     const { clock, log } = this.#platform;
     const failures = (this.#nextAttempt.get(key)?.failures ?? 0) + 1;
     this.#nextAttempt.set(key, { at: Number.POSITIVE_INFINITY, failures });
-    const failure = await send(this.#platform, this.#mesh.problems, receiver, viewOf(alert, this.#store.silences, clock.now().wall), failures - 1);
+    const [delivery, view] = [`${idOf(alert)} ${key}`, viewOf(alert, this.#store.silences, clock.now().wall)];
+    const reached = this.#reached.get(delivery) ?? [];
+    const failure = await send(this.#platform, this.#mesh.problems, receiver, view, failures - 1, reached);
     if (failure === null) {
       this.#nextAttempt.delete(key);
       this.#finish(alert, key, true);
     } else {
-      const { reason, retryAfterMs } = failure;
+      const { reason, retryAfterMs, accepted = [] } = failure;
+      this.#reached.set(delivery, [...reached, ...accepted]);
       const pauseMs = Math.max(Math.min(LIMITS.retryMsMax, 2 ** failures * 1_000), Math.min(HOUR, retryAfterMs));
       this.#nextAttempt.set(key, { at: clock.now().mono + pauseMs, failures, isThrottled: retryAfterMs > 0 });
       const latest = this.#store.get(alert.id);
       if (latest?.pending[key] !== null || this.#platform.signal.aborted) return;
-      log('warning', `alert ${alert.id} was not delivered to ${receiverName(receiver)}: ${reason}`);
+      log('warning', `alert ${alert.id} was not delivered to ${receiverName(receiver, this.#store.settings)}: ${reason}`);
       this.#store.set({ ...latest, pending: { ...latest.pending, [key]: reason } });
     }
     await this.run();

@@ -4,9 +4,11 @@ import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startWebhook } from '#test/kit/webhook.ts';
+import { receiverKey } from './engine.ts';
 import { fromStored, toStored } from './records.ts';
 import { readRulesFile } from './rules-file.ts';
 import { send, sendHere } from './sender.ts';
+import { problemsOf } from './views.ts';
 
 // Authors and the approval of secrets have their own tests.
 vi.mock('./authorship.ts', () => ({ actingFor: (platform) => platform }));
@@ -99,6 +101,32 @@ test.each(['smtp', 'smtps'])('an e-mail over %s is sent after a login, unless th
   expect([failure, mails]).toMatchObject([
     null,
     [{ user: 'me@x.test', to: ['a@x.test', 'b@x.test'], raw: expect.stringContaining('Subject: home: heat firing') }],
+  ]);
+});
+
+test('an e-mail goes again only to the recipient who was rejected', async () => {
+  const [got, full] = [[], new Set(['b@x.test'])];
+  const server = new SMTPServer({
+    authOptional: true,
+    disableReverseLookup: true,
+    onRcptTo: ({ address }, _, done) => done(full.has(address) ? new Error('mailbox full') : null),
+    onData: (stream, { envelope }, done) => void text(stream).then(() => (got.push(...envelope.rcptTo.map(({ address }) => address)), done())),
+  });
+  const receiver = receiverOf(`{email: "A@X.test, b@x.test", server: "127.0.0.1:${await listening(server)}"}`);
+  const { reason, accepted } = await sendHere(platform, receiver, alert);
+  expect([reason, accepted]).toEqual(['the server rejected b@x.test', ['A@X.test']]);
+  expect(await sendHere(platform, receiver, alert, accepted)).toMatchObject({ isRefusal: true });
+  full.clear();
+  expect(await sendHere(platform, receiver, alert, accepted)).toBeNull();
+  expect(got.map((address) => address.toLowerCase())).toEqual(['a@x.test', 'b@x.test']);
+});
+
+test('two receivers on one host fail as two problems', () => {
+  const { settings } = read('{slack: "http://nas/1"}, {slack: "http://nas/2"}');
+  const pending = Object.fromEntries(settings.receivers.map((receiver, index) => [receiverKey(receiver), `HTTP 40${index}`]));
+  expect(problemsOf([{ ...alert, state: 'resolved', pending }], settings, (each) => each).map((problem) => problem.text)).toEqual([
+    'an alert was not delivered to slack nas #1: HTTP 400',
+    'an alert was not delivered to slack nas #2: HTTP 401',
   ]);
 });
 

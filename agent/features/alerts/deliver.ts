@@ -8,12 +8,12 @@ import type { Receiver } from './records.ts';
 import { Refusal } from './refusal.ts';
 import { sendHttp } from './send-http.ts';
 
-export async function deliver(own: Platform, receiver: Receiver, alert: AlertView): Promise<void> {
+export async function deliver(own: Platform, receiver: Receiver, alert: AlertView, reached: readonly string[]): Promise<void> {
   const platform = actingFor(own, receiver);
   if (receiver.kind === 'command') return runCommand(platform, receiver, alert, deliveryIdOf(alert));
   const secret = receiver.secret === undefined ? undefined : await (await platform.use('secrets')).read(receiver.secret, 'alerts', { allowStale: true });
   const message = { mesh: platform.node.status().mesh?.name ?? '', alert, token: secret?.trim() };
-  if (receiver.kind === 'email') return (await import('./send-email.ts')).sendEmail(receiver, message, platform.signal);
+  if (receiver.kind === 'email') return (await import('./send-email.ts')).sendEmail(receiver, message, reached, platform.signal);
   const { url, headers, body } = httpMessage(receiver, message);
   return sendHttp(url, { method: 'POST', headers, body, signal: platform.signal });
 }

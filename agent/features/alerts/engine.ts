@@ -34,9 +34,11 @@ export interface Situation {
 
 export const receiverKey = (receiver: Receiver): string => hash('sha256', JSON.stringify(receiver)).slice(0, 8);
 
-/** Leaves out paths and arguments, which often hold credentials. */
-export function receiverName(receiver: Receiver): string {
-  return `${receiver.kind} ${receiver.kind === 'command' ? (receiver.command[0] ?? '') : new URL(receiver.url).host}`;
+/** Leaves out paths and arguments, which often hold credentials. Receivers that would share a name are numbered in the order of the file. */
+export function receiverName(receiver: Receiver, { receivers }: Pick<AlertSettings, 'receivers'>): string {
+  const plain = (each: Receiver): string => `${each.kind} ${each.kind === 'command' ? (each.command[0] ?? '') : new URL(each.url).host}`;
+  const namesakes = receivers.filter((each) => plain(each) === plain(receiver)).map(receiverKey);
+  return namesakes.length < 2 ? plain(receiver) : `${plain(receiver)} #${String(namesakes.indexOf(receiverKey(receiver)) + 1)}`;
 }
 
 export function isSilenced({ rule, nodes, problem }: Pick<Alert, 'rule' | 'nodes' | 'problem'>, silences: readonly Silence[], now: number): boolean {

@@ -2,9 +2,12 @@
 export class Refusal extends Error {
   /** How long the receiver asked to be left alone. */
   readonly retryAfterMs: number;
+  /** The recipients of an e-mail who did get it. */
+  readonly accepted: readonly string[];
 
-  constructor(message: string, retryAfterMs = 0) {
+  constructor(message: string, retryAfterMs = 0, accepted: readonly string[] = []) {
     super(message);
     this.retryAfterMs = retryAfterMs;
+    this.accepted = accepted;
   }
 }

@@ -1,4 +1,5 @@
 /** Sends one alert through an SMTP server. */
+import { domainToASCII } from 'node:url';
 import { createTransport } from 'nodemailer';
 import { connectOutgoing, hostOf, isLoopback, systemTrust } from '#core/node/outgoing.ts';
 import { deliveryIdOf, type Message, titleOf } from './formats.ts';
@@ -6,7 +7,15 @@ import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { Receiver } from './records.ts';
 import { Refusal } from './refusal.ts';
 
-export async function sendEmail({ url, from, to }: Extract<Receiver, { kind: 'email' }>, message: Message, stopping: AbortSignal): Promise<void> {
+const spellingOf = (address: string): string => address.replace(/(?<=@)[^@]*$/, (domain) => domainToASCII(domain));
+
+export async function sendEmail(
+  { url, from, to }: Extract<Receiver, { kind: 'email' }>,
+  message: Message,
+  reached: readonly string[],
+  stopping: AbortSignal,
+): Promise<void> {
+  const recipients = to.filter((address) => !reached.includes(address));
   const server = new URL(url);
   const [host, secure, user] = [hostOf(server), server.protocol === 'smtps:', decodeURIComponent(server.username)];
   const port = Number(server.port || (secure ? 465 : user === '' ? 25 : 587));
@@ -24,17 +33,20 @@ export async function sendEmail({ url, from, to }: Extract<Receiver, { kind: 'em
       ...(isLoopback(host) ? { ignoreTLS: true } : { requireTLS: user !== '' }),
       ...(user !== '' && { auth: { user, pass: message.token ?? '' } }),
     });
-    const { rejected } = await transport
+    const { accepted, rejected } = await transport
       .sendMail({
         from,
         to: [...to],
+        envelope: { from, to: recipients },
         subject: titleOf(message),
         text: `${message.alert.summary}\n`,
         messageId: `<${deliveryIdOf(message.alert)}@${from.split('@').at(-1) ?? ''}>`,
         headers: { 'Auto-Submitted': 'auto-generated' },
       })
       .finally(() => connection.destroySoon());
-    if (rejected.length > 0) throw new Refusal(`the server rejected ${rejected.join(', ')}`);
+    // The library reports addresses in its own spelling.
+    const isAccepted = (address: string): boolean => accepted.some((each) => spellingOf(each) === spellingOf(address));
+    if (rejected.length > 0) throw new Refusal(`the server rejected ${rejected.join(', ')}`, 0, recipients.filter(isAccepted));
   } catch (error) {
     if (timeout.aborted) throw new Error('no answer in time', { cause: error });
     throw error instanceof Error && 'responseCode' in error ? new Refusal(error.message) : error;

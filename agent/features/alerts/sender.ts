@@ -14,19 +14,28 @@ import { Refusal } from './refusal.ts';
 /** Null if the receiver accepted the alert. */
 export type Failure = OutputOf<Rpc['alerts.relay']>;
 
-export async function sendHere(platform: Platform, receiver: Receiver, alert: AlertView): Promise<Failure> {
+/** `reached` are the recipients of an e-mail who accepted it in an earlier attempt. */
+export async function sendHere(platform: Platform, receiver: Receiver, alert: AlertView, reached: readonly string[] = []): Promise<Failure> {
   try {
-    await (await import('./deliver.ts')).deliver(platform, receiver, alert);
+    await (await import('./deliver.ts')).deliver(platform, receiver, alert, reached);
     return null;
   } catch (error) {
     const reason = platform.redactor.mask(messageOf(error)).slice(0, 200);
-    return { reason, isRefusal: error instanceof Refusal, retryAfterMs: error instanceof Refusal ? error.retryAfterMs : 0 };
+    if (!(error instanceof Refusal)) return { reason, isRefusal: false, retryAfterMs: 0 };
+    return { reason, isRefusal: true, retryAfterMs: error.retryAfterMs, ...(error.accepted.length > 0 && { accepted: [...error.accepted] }) };
   }
 }
 
 /** Successive attempts use different members. */
-export async function send(platform: Platform, { checks }: ProblemWatch, receiver: Receiver, alert: AlertView, attempt: number): Promise<Failure> {
-  const failure = await sendHere(platform, receiver, alert);
+export async function send(
+  platform: Platform,
+  { checks }: ProblemWatch,
+  receiver: Receiver,
+  alert: AlertView,
+  attempt: number,
+  reached: readonly string[] = [],
+): Promise<Failure> {
+  const failure = await sendHere(platform, receiver, alert, reached);
   if (failure === null || failure.isRefusal) return failure;
   // A member that reports its health also knows this call. Voters come first, because they may read the receivers' secrets.
   const others = platform.members
@@ -37,6 +46,8 @@ export async function send(platform: Platform, { checks }: ProblemWatch, receive
   const other = others[attempt % others.length];
   if (other === undefined) return failure;
   const options = { timeoutMs: LIMITS.deliveryTimeoutMs + SECOND, signal: platform.signal };
-  const relayed = await platform.rpc.call(other.aid, 'alerts.relay', { receiver: receiverKey(receiver), alert }, options).catch(() => failure);
+  const relayed = await platform.rpc
+    .call(other.aid, 'alerts.relay', { receiver: receiverKey(receiver), alert, reached: [...reached] }, options)
+    .catch(() => failure);
   return relayed === null || relayed.isRefusal ? relayed : failure;
 }

@@ -76,7 +76,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   };
   const authorship = new Authorship(platform);
   const apply = async (settings: AlertSettings, principal: Principal, dryRun: boolean): Promise<OutputOf<Api['alerts.apply']>> => ({
-    ...inEffect(settings),
+    ...(await inEffect(platform, settings)),
     request: await authorship.apply(settings, principal, dryRun),
   });
 
@@ -124,7 +124,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no alert '${id}'`);
         return { pending: pendingOf(alert, store.settings) };
       },
-      'alerts.rules': () => inEffect(store.settings),
+      'alerts.rules': () => inEffect(platform, store.settings),
       'alerts.source': () => ({ source: store.settings.source }),
       'alerts.apply': ({ settings, dryRun }, { principal }) => apply(settings as AlertSettings, principal, dryRun),
       'alerts.restore': async ({ dryRun }, { principal }) => apply(await authorship.previous(), principal, dryRun),
@@ -138,10 +138,10 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         mesh.report(from, breaches);
         return null;
       },
-      'alerts.relay': ({ receiver: key, alert }) => {
+      'alerts.relay': ({ receiver: key, alert, reached }) => {
         const receiver = store.settings.receivers.find((each) => receiverKey(each) === key);
         if (receiver === undefined) throw new Fault(errors['RN-ALERT-002'], 'this node does not know that receiver yet');
-        return sendHere(platform, receiver, { ...alert, nodes: [...alert.nodes] });
+        return sendHere(platform, receiver, { ...alert, nodes: [...alert.nodes] }, reached);
       },
       'alerts.unsaved': () => store.unsaved,
       'alerts.mark': ({ id, by }) => coordinator.acknowledge(id, by),
@@ -174,7 +174,17 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   };
 }
 
-function inEffect(settings: AlertSettings): OutputOf<Api['alerts.rules']> {
+async function inEffect({ api }: Platform, settings: AlertSettings): Promise<OutputOf<Api['alerts.rules']>> {
+  const named = new Set(settings.receivers.flatMap((receiver) => (receiver.kind === 'command' ? [] : (receiver.secret ?? []))));
+  // The rules can be shown without a quorum, which the list of secrets may need.
+  const secrets = named.size === 0 ? [] : await api.call('secrets.list', {}).catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+  const unsetSecrets = [...named].filter((name) => secrets?.every((secret) => secret.name !== name) === true);
   const heartbeat = settings.heartbeat === undefined ? {} : { heartbeat: new URL(settings.heartbeat).host };
-  return { rules: [...rulesOf(settings)], receivers: settings.receivers.map(receiverName), repeatMs: settings.repeatMs, ...heartbeat };
+  return {
+    rules: [...rulesOf(settings)],
+    receivers: settings.receivers.map((receiver) => receiverName(receiver, settings)),
+    repeatMs: settings.repeatMs,
+    ...heartbeat,
+    ...(unsetSecrets.length > 0 && { unsetSecrets }),
+  };
 }

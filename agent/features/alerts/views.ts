@@ -13,7 +13,7 @@ const COVERED_RULES = new Set(['node-down', 'quorum-at-risk', 'quorum-lost', 'he
 export function pendingOf({ pending }: Alert, { receivers }: AlertSettings): readonly { receiver: string; error: string | null }[] {
   return receivers.flatMap((receiver) => {
     const error = pending[receiverKey(receiver)];
-    return error === undefined ? [] : [{ receiver: receiverName(receiver), error }];
+    return error === undefined ? [] : [{ receiver: receiverName(receiver, { receivers }), error }];
   });
 }
 

@@ -53,7 +53,10 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
   for (;;) {
     if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
     const view = await client.call('request', { request });
-    if (view.phase === 'done') return value;
+    if (view.phase === 'done') {
+      client.noteChange();
+      return value;
+    }
     if (!isPending(view)) throw failureOf(view);
     if (view.phase === 'open' || view.outcomes.length > steps) [steps, stepAt] = [view.outcomes.length, performance.now()];
     if (performance.now() - stepAt > patienceMs) {

@@ -3,6 +3,7 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
+import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
@@ -86,6 +87,20 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({ versions: z.array(z.string().max(32)).max(VERSIONS_PER_CALL) }),
       output: z.array(z.string()),
+    },
+    'backups.buckets': {
+      summary: 'The S3 buckets with their settings, apart from public access.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(bucket),
+    },
+    'backups.restore-bucket': {
+      summary: 'Create an S3 bucket with its settings, unless it exists.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ ...bucket.shape, dryRun }),
+      output: z.null(),
     },
     'backups.schedule': {
       summary: 'Back up regularly to a folder on a node.',

@@ -1,12 +1,21 @@
 /** What a generation of a backup lists, and which generations are kept. Pure. */
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { objectInfo } from '#agent/features/objects/contract.ts';
+import { keptAttributes, objectInfo } from '#agent/features/objects/contract.ts';
+import { keptSettings } from '#agent/features/s3/settings-schema.ts';
 
 /** The version names a file, so a backup from elsewhere must not choose it freely. */
 export const entryList = z.array(
-  z.object({ ...objectInfo.pick({ name: true, size: true, etag: true, metadata: true }).shape, version: z.string().regex(/^[0-9a-f]{32}$/) }),
+  z.object({
+    ...objectInfo.pick({ name: true, size: true, etag: true, metadata: true }).shape,
+    version: z.string().regex(/^[0-9a-f]{32}$/),
+    attributes: keptAttributes.optional(),
+  }),
 );
 export type Entry = z.infer<typeof entryList>[number];
+
+export const bucket = z.object({ name: z.string().regex(/^[^/\p{Cc}]{1,255}$/u), settings: keptSettings });
+export type Bucket = z.infer<typeof bucket>;
 
 export const generationRecord = z.object({
   /** Orders the generations. Their times are only labels. */
@@ -19,6 +28,8 @@ export const generationRecord = z.object({
   entries: entryList,
   /** The earlier versions that stand in for entries whose content has not been copied. */
   fallbacks: entryList,
+  /** Those that were created or configured over S3. */
+  buckets: z.array(bucket).optional(),
 });
 export type Generation = z.infer<typeof generationRecord>;
 export type GenerationHead = Pick<Generation, 'number' | 'isFinished'>;
@@ -42,9 +53,10 @@ export function plan(earlier: readonly Entry[], listed: readonly Entry[], carrie
   return { entries: [...planned.values()].sort((a, b) => (a.name < b.name ? -1 : 1)), fallbacks };
 }
 
+/** Tags change without a new version, so they are compared too. */
 export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]): boolean {
-  const versions = new Set(one.map(({ version }) => version));
-  return one.length === other.length && other.every(({ version }) => versions.has(version));
+  const versions = new Map(one.map(({ version, attributes }) => [version, attributes]));
+  return one.length === other.length && other.every(({ version, attributes }) => versions.has(version) && isDeepStrictEqual(versions.get(version), attributes));
 }
 
 /** All but the newest `keep` finished generations, and each unfinished one that a later one has taken over. No clock has a say. */

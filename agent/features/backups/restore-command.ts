@@ -1,4 +1,5 @@
 /** `store restore --from`. */
+import { isDeepStrictEqual } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { errors } from '#agent/features/objects/engine/errors.ts';
@@ -13,6 +14,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type Entry, resolve } from './generations.ts';
 import { chooseGeneration, openBackup } from './open-backup.ts';
+import { attributesOf, restoreBuckets } from './s3-state.ts';
 import { restoreAbsentVolumes } from './volume-restore.ts';
 
 export async function restoreBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -22,7 +24,8 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   const { generation, skipped } = await chooseGeneration(folder, invocation.number('generation'), invocation.number('asOf')).catch(rethrowLocal);
   const present = await folder.present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries).catch(rethrowLocal);
   const entries = resolve(generation, ({ version }) => present.has(version)).filter(({ name }) => name === only || name.startsWith(asFolder(only)));
-  if (entries.length === 0 && only !== '')
+  const listedBuckets = (generation.buckets ?? []).filter(({ name }) => only === '' || asFolder(name) === asFolder(only));
+  if (entries.length + listedBuckets.length === 0 && only !== '')
     throw new Fault(errors['RN-OBJECT-001'], `generation ${generation.number} of the backup has no object "${only}"`, {
       next: `Check the name, or choose an earlier --generation from \`robonet store backups ${folder.path}\`.`,
     });
@@ -34,28 +37,34 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   const would: string[] = [];
   collectBuffersEarly();
   const report = await transfer(context, entries, false, async (entry, advance) => {
-    const { name, version, etag } = entry;
+    const { name, version, etag, attributes } = entry;
     const stored = await client.call('objects.stat', { name }, options);
     if (invocation.flag('missing') && stored !== null && stored.copies > 0 && stored.version >= version) return undefined;
     if (invocation.flag('missing') && stored !== null && stored.version > version)
       throw new Fault(errors['RN-OBJECT-008'], 'it has a newer version on nodes that are offline; start them, or restore it by name without --missing');
     if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
       throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
-    if (isStored(entry, stored) || isDryRun) {
+    const hasAttributes = async (object: ObjectInfo): Promise<boolean> =>
+      attributes === undefined || isDeepStrictEqual((await attributesOf(client, [object], context)).get(object.version), attributes);
+    const isCurrent = stored !== null && isStored(entry, stored) && (await hasAttributes(stored));
+    if (isCurrent || isDryRun) {
       for await (const piece of folder.read(entry)) advance(piece.length);
-      if (!isStored(entry, stored)) would.push(`restore ${name}`);
+      if (!isCurrent) would.push(`restore ${name}`);
       return undefined;
     }
     // The ETag of an object that was stored in parts changes, so a second run needs the origin to recognise it.
     const metadata = etag.includes('-') ? { ...entry.metadata, 'restored-from': version } : entry.metadata;
     return client.call(
       'objects.put',
-      { name, metadata, acceptRisk: invocation.flag('acceptRisk') },
+      { name, metadata, attributes, acceptRisk: invocation.flag('acceptRisk') },
       { ...options, body: counting(folder.read(entry), advance) },
     );
   });
   const verified = [...report.done.map(({ name }) => name), ...(invocation.flag('missing') ? [] : report.unchanged)];
   report.failed.push(...skipped.map((number) => ({ name: `generation ${number}`, error: `damaged; generation ${generation.number} was used instead` })));
+  const buckets = await restoreBuckets(client, listedBuckets, isDryRun, context);
+  report.failed.push(...buckets.failed);
+  would.push(...buckets.restored.map((name) => `restore bucket ${name}`));
   const asOf = invocation.number('generation') === undefined ? invocation.number('asOf') : (generation.time ?? 0);
   const volumes = only === '' ? await restoreAbsentVolumes(invocation, context, folder, asOf) : { restored: [], failed: [] };
   report.failed.push(...volumes.failed);
@@ -67,12 +76,13 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
   }
   for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
+  for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));
   return finish(context, report, 'restored');
 }
 
 /** An object without a reachable copy is restored although the index lists it. */
-function isStored({ etag, version, metadata }: Entry, stored: ObjectInfo | null): boolean {
-  if (stored === null || stored.copies === 0) return false;
+function isStored({ etag, version, metadata }: Entry, stored: ObjectInfo): boolean {
+  if (stored.copies === 0) return false;
   return (
     (stored.etag === etag || stored.metadata['restored-from'] === version) &&
     Object.entries(metadata).every(([key, value]) => key === 'restored-from' || stored.metadata[key] === value)

@@ -1,4 +1,5 @@
 /** One run of a backup: plan a generation, verify and repair, copy, finish the generation, prune. */
+import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { batchesOf } from '#agent/features/objects/engine/concurrency.ts';
@@ -12,6 +13,7 @@ import { diskFault } from './disk.ts';
 import { displaced, dueForVerification, type Entry, entryList, type Generation, hasSameVersions, plan, resolve, totalBytes } from './generations.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { attributesOf, bucketsOf } from './s3-state.ts';
 
 export interface RunOptions {
   /** Default: as in the last run. */
@@ -58,6 +60,7 @@ export class BackupRun {
   async run(): Promise<RunResult> {
     const folder = this.#folder;
     await folder.prepare();
+    this.#client.noteChange();
     const { inventory, present, objects, carried, next } = await this.#plan();
     // Pruning comes first too, so that a lower --keep makes room on a full disk.
     const pruned = await inventory.prune(next.keep);
@@ -97,16 +100,23 @@ export class BackupRun {
   /** A run that finds no change continues the newest generation, so repeated runs push no history out. */
   async #plan(): Promise<{ inventory: Inventory; present: Set<string>; objects: ObjectInfo[]; carried: Entry[]; next: Generation }> {
     const objects = await Array.fromAsync(objectsUnder(this.#client, '', this.#context.signal));
-    const [inventory, listed] = [await Inventory.read(this.#folder), entryList.parse(objects)];
+    const attributes = await attributesOf(this.#client, objects, this.#context);
+    const listed = entryList.parse(
+      objects.map((object) => (attributes.has(object.version) ? { ...object, attributes: attributes.get(object.version) } : object)),
+    );
+    const inventory = await Inventory.read(this.#folder);
     const { newest } = inventory;
     const present = await this.#folder.present(new Map([...inventory.files(), ...listed].map((entry) => [entry.version, entry])).values());
     const hasContent = ({ version }: Entry): boolean => present.has(version);
     const earlier = newest === undefined ? [] : resolve(newest, hasContent).filter(hasContent);
     const carried = this.#options.allowsShrink ? [] : await this.#unknownToStore(displaced(earlier, listed));
-    const planned = plan(earlier, listed, carried);
+    // A store that has lost objects has lost buckets too.
+    const allBuckets = [...(carried.length > 0 ? (newest?.buckets ?? []) : []), ...(await bucketsOf(this.#client, this.#context))];
+    const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
+    const planned = { ...plan(earlier, listed, carried), buckets };
     const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
     const next =
-      newest !== undefined && hasSameVersions(newest.entries, planned.entries)
+      newest !== undefined && hasSameVersions(newest.entries, planned.entries) && isDeepStrictEqual(newest.buckets ?? [], buckets)
         ? { ...newest, keep }
         : { number: await this.#folder.nextNumber(), time: Date.now(), keep, isFinished: false, ...planned };
     return { inventory, present, objects, carried, next };

@@ -1,9 +1,11 @@
 import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { describePrincipal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Place } from './contract.ts';
 import { errors } from './errors.ts';
+import type { Bucket } from './generations.ts';
 import { type Location, Registry } from './registry.ts';
 import { ageOf, overviewOf, problemOf } from './report.ts';
 import { Scheduler } from './scheduler.ts';
@@ -46,6 +48,17 @@ export function start(platform: Platform): Service<'backups'> {
       'backups.unknown-versions': async ({ versions }) => {
         const objects = await (await platform.use('objects')).open();
         return versions.filter((version) => !objects.hasRecordOf(version));
+      },
+      'backups.buckets': async () => {
+        const objects = await (await platform.use('objects')).openIfCreated();
+        return objects === undefined ? [] : (await import('./buckets.ts')).listBuckets(objects);
+      },
+      'backups.restore-bucket': async ({ dryRun, ...bucket }, { principal }) => {
+        if (!dryRun)
+          await (
+            await import('./buckets.ts')
+          ).restoreBucket(await (await platform.use('objects')).open({ name: describePrincipal(principal) }), bucket as Bucket);
+        return null;
       },
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
         const { aid: host, name: hostName, access } = members.find(node);

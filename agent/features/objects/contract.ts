@@ -34,6 +34,25 @@ export const objectInfo = z.strictObject({
 });
 export type ObjectInfo = z.infer<typeof objectInfo>;
 
+/** What S3 clients have set on a version, and a restore keeps. Its ACL is left out, so that a restore publishes nothing. */
+export const keptAttributes = z.object({
+  tags: z
+    .array(z.tuple([z.string().max(128), z.string().max(256)]))
+    .max(10)
+    .optional(),
+  checksum: z.object({ algorithm: z.string().regex(/^[\w-]{1,16}$/), isComposite: z.boolean(), value: z.string().regex(/^[\w+/=-]{0,128}$/) }).optional(),
+  partSizes: z
+    .array(z.tuple([count, count.max(LIMITS.partsMax)]))
+    .max(256)
+    .optional()
+    .describe('runs of parts of one size'),
+  partChecksums: z
+    .array(z.string().regex(/^[\w+/=-]{0,128}$/))
+    .max(256)
+    .optional(),
+});
+export type KeptAttributes = z.infer<typeof keptAttributes>;
+
 export const listing = z.strictObject({
   objects: z.array(objectInfo),
   folders: z.array(z.string()).describe('common prefixes, if a delimiter was given'),
@@ -143,7 +162,12 @@ const secret = z.string().regex(/^[0-9a-f]{64}$/);
 const part = z.strictObject({ number: z.int().min(1).max(LIMITS.partsMax), etag: z.string() });
 const upload = z.strictObject({ name: objectName, upload: version, acceptRisk: flag });
 const frames = { input: z.object({}), upload: 'bytes', output: 'bytes' } as const;
-const putInput = z.strictObject({ name: objectName, metadata: metadata.default({}), acceptRisk: flag.describe('accept a single copy') });
+const putInput = z.strictObject({
+  name: objectName,
+  metadata: metadata.default({}),
+  attributes: keptAttributes.optional(),
+  acceptRisk: flag.describe('accept a single copy'),
+});
 const listInput = z.strictObject({
   prefix: prefix.default(''),
   after: z.string().default(''),
@@ -196,6 +220,13 @@ export const contract = {
   },
   api: {
     'objects.put': { summary: 'Store the request body under a name.', role: 'user', risk: 'write', input: putInput, output: objectInfo },
+    'objects.attributes': {
+      summary: 'The S3 tags, checksums and part sizes of those versions that have any.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ versions: z.array(version).max(LIMITS.pageEntriesMax) }),
+      output: z.array(z.strictObject({ version, attributes: keptAttributes })),
+    },
     'objects.get': {
       summary: 'Stream an object, or a range of it.',
       role: 'user',

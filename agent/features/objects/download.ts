@@ -5,6 +5,7 @@ import { dirname, extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
+import type { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
 import { hasContentOf } from './etag.ts';
@@ -28,20 +29,21 @@ export function safeParts(relative: string): string[] {
   return parts;
 }
 
-/** The path of `parts` below the root. Throws if one of them is a link or a file. */
-export async function checkFolders(root: string, parts: readonly string[], create?: (depth: number) => Attributes | undefined): Promise<string> {
+/** The path of `parts` below the root. Throws if one of them is a link or a file. `create` is called for each that is missing. */
+export async function checkFolders(root: string, parts: readonly string[], create?: (path: string, depth: number) => Promise<void>): Promise<string> {
   let path = root;
   for (const [index, part] of parts.entries()) {
     path = join(path, part);
     const found = await statIfExists(path);
-    if (found !== undefined && !found.isDirectory())
-      throw new Fault(errors['RN-OBJECT-006'], `${path} is a ${found.isSymbolicLink() ? 'link' : 'file'}, not a folder`);
-    if (create === undefined) continue;
-    const attributes = create(index + 1);
-    if (found === undefined) await makeFolder(path, attributes);
-    else if (attributes?.mode !== undefined && (found.mode & 0o200) === 0) await chmod(bytesOf(path), found.mode | 0o200);
+    if (found === undefined) await create?.(path, index + 1);
+    else if (!found.isDirectory()) throw new Fault(errors['RN-OBJECT-006'], `${path} is a ${found.isSymbolicLink() ? 'link' : 'file'}, not a folder`);
   }
   return path;
+}
+
+/** The version that a file of this name is an unfinished download of. */
+export function versionOfPartial(fileName: string): string | undefined {
+  return /^\.robonet-([0-9a-f]{32})\.part$/.exec(fileName)?.[1];
 }
 
 /** A private folder is private from the start, and a read-only one is writable until `setFolderAttributes`. */
@@ -58,19 +60,18 @@ export function mtimeOf(object: ObjectInfo): number {
   return attributesOf(object).mtimeMs ?? object.storedAt;
 }
 
-/**
- * `current` goes by size and time, or else by content, because FAT and exFAT round times. `newer` is a local file that a download would
- * destroy, also after an edit that kept its date.
- */
-export async function compare(path: string, object: ObjectInfo): Promise<'current' | 'newer' | 'outdated'> {
+export type LocalState = 'current' | 'newer' | 'outdated';
+
+/** `current` goes by content. `newer` is a local file that a download would destroy, also after an edit that kept its date. */
+export async function compare(path: string, object: ObjectInfo, content: ContentCheck): Promise<LocalState> {
   const found = await statIfExists(path);
   if (found === undefined) return 'outdated';
   if (!found.isFile() && !found.isSymbolicLink())
-    throw new Fault(errors['RN-OBJECT-006'], `${path} is not a regular file`, { next: 'Choose another path, or - for standard output.' });
-  const isAlike = found.isSymbolicLink() === isLink(object) && found.size === object.size;
-  if (isSameTime(mtimeOf(object), found.mtimeMs)) return isAlike ? 'current' : 'newer';
-  if (isAlike && (await hasContentOf(bytesOf(path), object).catch(ignoreUnreadable))) return 'current';
-  return found.mtimeMs < mtimeOf(object) ? 'outdated' : 'newer';
+    throw new Fault(errors['RN-OBJECT-006'], `${path} is ${found.isDirectory() ? 'a folder, ' : ''}not a regular file`, {
+      next: 'Choose another path, or - for standard output.',
+    });
+  if (found.isSymbolicLink() === isLink(object) && (await content.matches(path, found, object).catch(ignoreUnreadable))) return 'current';
+  return found.mtimeMs < mtimeOf(object) && !isSameTime(mtimeOf(object), found.mtimeMs) ? 'outdated' : 'newer';
 }
 
 export function ignoreUnreadable(error: NodeJS.ErrnoException): false {
@@ -120,8 +121,7 @@ export async function download(object: ObjectInfo, path: string, { client, signa
       throw new Fault(errors['RN-OBJECT-006'], `the disk of ${path} cannot hold links`, { cause: error });
     });
     await lutimes(partial, new Date(), timeOf(mtimeOf(object)));
-    await beforeReplacing();
-    return moveIntoPlace(partial, path);
+    return moveIntoPlace(partial, path, beforeReplacing);
   }
   const { mode } = attributesOf(object);
   const file = await open(partial, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600);
@@ -143,8 +143,7 @@ export async function download(object: ObjectInfo, path: string, { client, signa
     if (offset > 0 && !(await hasContentOf(partial, object))) await fill(0, offset, () => undefined);
     await file.utimes(new Date(), timeOf(mtimeOf(object)));
     await file.sync();
-    await beforeReplacing();
-    await moveIntoPlace(partial, path);
+    await moveIntoPlace(partial, path, beforeReplacing);
     // Only now, because a read-only partial file could not be resumed.
     if (mode !== undefined) await file.chmod(mode & FILE_MODE_BITS).catch(ignoreUnsupported);
   } finally {
@@ -153,7 +152,11 @@ export async function download(object: ObjectInfo, path: string, { client, signa
 }
 
 /** exFAT refuses a name with a character such as `:` by EINVAL, or by ENOENT under FUSE. */
-async function moveIntoPlace(partial: Buffer, path: string): Promise<void> {
+async function moveIntoPlace(partial: Buffer, path: string, beforeReplacing: () => Promise<void>): Promise<void> {
+  await beforeReplacing().catch(async (error: unknown) => {
+    await rm(partial, { force: true });
+    throw error;
+  });
   await rename(partial, bytesOf(path)).catch(async (error: NodeJS.ErrnoException) => {
     if (!['EINVAL', 'ENOENT'].includes(error.code ?? '')) throw error;
     // If the partial file is gone, that was the cause.
@@ -168,6 +171,6 @@ function timeOf(ms: number): string {
 }
 
 /** FAT has no modes, and a folder may belong to another user. */
-function ignoreUnsupported(error: NodeJS.ErrnoException): void {
+export function ignoreUnsupported(error: NodeJS.ErrnoException): void {
   if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code ?? '')) throw error;
 }

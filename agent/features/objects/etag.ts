@@ -1,7 +1,6 @@
 /** Compares a local file with an object's ETag: the MD5 of the content, or of the MD5s of its parts followed by their number. */
 import { createHash, hash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { lstat, readlink } from 'node:fs/promises';
+import { lstat, open, readlink } from 'node:fs/promises';
 import type { ObjectInfo } from './contract.ts';
 import { OBJECT_LIMITS } from './engine/limits.ts';
 
@@ -25,6 +24,6 @@ export async function hasContentOf(path: Buffer, { etag, size }: Pick<ObjectInfo
 
 async function md5Of(path: Buffer, range?: { readonly start: number; readonly end: number }): Promise<Buffer> {
   const md5 = createHash('md5');
-  for await (const piece of createReadStream(path, range)) md5.update(piece as Buffer);
+  for await (const piece of (await open(path)).createReadStream(range)) md5.update(piece as Buffer);
   return md5.digest();
 }

@@ -1,7 +1,7 @@
 /** Folders through `store put`, `get` and `restore`. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
@@ -17,10 +17,25 @@ vi.mock('node:fs/promises', async (original) => {
     const [root, rest] = String(given).split('/exfat/');
     return rest === undefined ? given : rest.split('/').reduce((folder, part) => join(folder, find(folder, part)), `${root}/exfat`);
   };
-  const onePath = ['lstat', 'open', 'mkdir', 'readdir', 'utimes', 'chmod'].map((name) => [name, (first, ...rest) => real[name](resolve(first), ...rest)]);
+  const onePath = ['lstat', 'stat', 'open', 'mkdir', 'readdir', 'utimes', 'chmod'].map((name) => [
+    name,
+    (first, ...rest) => real[name](resolve(first), ...rest),
+  ]);
   const rename = (from, to) =>
     /\/exfat\/.*:/.test(String(to)) ? Promise.reject(Object.assign(new Error('EINVAL'), { code: 'EINVAL' })) : real.rename(resolve(from), resolve(to));
-  return { ...real, ...Object.fromEntries(onePath), rename };
+  const calls = { ...real, ...Object.fromEntries(onePath), rename };
+  // Below a folder named strict, a read-only folder binds root too.
+  for (const name of ['unlink', 'rmdir', 'mkdir', 'rename', 'symlink']) {
+    const call = calls[name];
+    calls[name] = (...given) => {
+      const changed = String(given[['rename', 'symlink'].includes(name) ? 1 : 0]);
+      const isRefused = changed.includes('/strict/') && ((statSync(dirname(changed), { throwIfNoEntry: false })?.mode ?? 0o200) & 0o200) === 0;
+      return isRefused
+        ? Promise.reject(Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES', syscall: name, path: changed }))
+        : call(...given);
+    };
+  }
+  return calls;
 });
 
 let mesh, agent;
@@ -192,6 +207,87 @@ test('a copy whose times were rounded is neither downloaded again nor left out o
   await store('put', path('fine'));
   await store('rm', 'fine/goes');
   expect(await json('get', 'fine', path('coarse'), '--mirror')).toMatchObject({ done: [], removed: [path('coarse/goes')] });
+});
+
+test.each([1, 2, 3])('after random edits, both mirrors give the same tree and do what their dry runs said (seed %i)', async (first) => {
+  let seed = first * 7_919;
+  const pick = (choices) => choices[(seed = (seed * 48_271) % 2_147_483_647) % choices.length];
+  const [name, source, copy] = [`random${first}`, `random${first}`, `strict/copy${first}`];
+  const somewhere = () => Array.from({ length: pick([1, 1, 2, 2, 3]) }, () => pick(['a', 'b', 'c'])).join('/');
+  const clear = (at) => `room ${at}; rm -rf ${at}`;
+  const edits = [
+    (at) => `${clear(at)}; echo ${seed % 10} > ${at}; touch -d @${pick([1e9, 1e9, 1.5e9])} ${at}`,
+    (at) => `${clear(at)}; echo ${seed % 10} > ${at}; touch -d @${1e9} ${at}; chmod ${pick([444, 600, 755])} ${at}`,
+    (at) => `${clear(at)}; mkdir ${at}`,
+    (at) => `${clear(at)}; ln -s ${pick(['a', 'b', '..', 'none'])} ${at}`,
+    clear,
+    () => `if [ -e a -a -e b ]; then mv -T a t; mv -T b a; mv -T t b; fi`,
+  ];
+  const room = 'room() { local p=$(dirname $1); [ $p = . ] || { room $p; [ -d $p -a ! -L $p ] || { rm -f $p; mkdir $p; }; }; }';
+  const contents = (folder) => [describeTree(folder).slice(1), sh(`cd ${folder}; find . -type f | sort | xargs md5sum`)];
+  const planned = (would, pattern) => would.flatMap((line) => pattern.exec(line)?.[1] ?? []).sort();
+  const namesOf = (objects) => objects.map((object) => object.name).sort();
+  sh(`mkdir -p strict ${source}; echo stays > ${source}/stays`);
+  for (let round = 0; round < 8; round += 1) {
+    const script = Array.from({ length: 5 }, () => pick(edits)(somewhere())).join('\n');
+    sh(`${room}; cd ${source}; chmod -R u+w .\n${script}\nfind . -type d -name ${pick(['a', 'b', 'c', '.'])} -exec chmod 555 {} +`);
+    const [up, down] = [
+      ['put', path(source), '--mirror'],
+      ['get', name, path(copy), '--mirror', ...pick([[], [], ['--force']])],
+    ];
+    const [upPlan, stored] = [(await json(...up, '--dry-run')).would, await json(...up)];
+    const [downPlan, fetched] = [(await json(...down, '--dry-run')).would, await json(...down)];
+    expect([stored.failed, fetched.failed, fetched.kept, planned([...upPlan, ...downPlan], /^((?:fail|keep) .*)/)], script).toEqual([[], [], undefined, []]);
+    expect([planned(upPlan, /^store .* as (.*[^/])$/), planned(upPlan, /^delete (.*)/)], script).toEqual([namesOf(stored.done), stored.removed.sort()]);
+    expect([planned(downPlan, /^write (\S+)/), planned(downPlan, /^delete (.*)/)], script).toEqual([namesOf(fetched.done), fetched.removed.sort()]);
+    expect(contents(copy), script).toEqual(contents(source));
+  }
+});
+
+test('a change that keeps size and date is noticed, also when the earlier comparison is cached', async () => {
+  const write = (file, text) => sh(`echo ${text} > ${file}; touch -d 2020-01-01 ${file}`);
+  sh('mkdir alike');
+  write('alike/x', 'AAAA');
+  await store('put', path('alike'));
+  await store('get', 'alike', path('alike-copy'));
+  const now = Date.now;
+  const later = vi.spyOn(Date, 'now').mockImplementation(() => now() + 2_500);
+  sh(`find '${mesh.folder}' -path '*/.cache/robonet/folders/*' -delete`);
+  expect([(await json('put', path('alike'))).done, (await json('get', 'alike', path('alike-copy'))).done]).toEqual([[], []]);
+  later.mockRestore();
+  expect(sh(`find '${mesh.folder}' -path '*/.cache/robonet/folders/*' -size +0 | wc -l`)).toBe('2\n');
+  write('alike/x', 'BBBB');
+  expect((await json('put', path('alike'))).done).toHaveLength(1);
+  expect((await json('get', 'alike', path('alike-copy'))).kept).toHaveLength(1);
+  write('alike-copy/x', 'CCCC');
+  await store('get', 'alike', path('alike-copy'), '--mirror', '--force');
+  expect(sh('cat alike-copy/*')).toBe('BBBB\n');
+  write('alike-copy/x', 'DDDD');
+  sh('rm alike/x; echo other > alike/y');
+  await store('put', path('alike'), '--mirror');
+  expect((await json('get', 'alike', path('alike-copy'), '--mirror')).removed).toEqual([]);
+});
+
+test('without --mirror, a folder replaces a stored file, and a file does not replace a stored folder', async () => {
+  sh('mkdir -p kinds/d; echo 1 > kinds/f; echo 2 > kinds/d/x');
+  await store('put', path('kinds'));
+  sh('rm -r kinds/*; mkdir kinds/f; echo 3 > kinds/f/y; echo 4 > kinds/d');
+  expect(await json('put', path('kinds'))).toMatchObject({ removed: ['kinds/f'], failed: [{ name: 'kinds/d', error: expect.stringContaining('--mirror') }] });
+  await store('put', path('kinds/d'), 'kinds/d');
+  expect((await json('get', 'kinds', path('kinds-copy'))).failed).toMatchObject([{ name: 'kinds/d' }]);
+  expect(sh('cd kinds-copy; find . -type f | sort')).toBe('./d/x\n./f/y\n');
+});
+
+test('an error after the first change does not say that nothing was changed', async () => {
+  sh('mkdir halfway; echo 1 > halfway/1; echo 2 > halfway/2; mkdir halfway/empty');
+  const [{ ObjectStore }, { Fault }] = [await import('./object-store.ts'), await import('#core/errors/fault.ts')];
+  const { put } = ObjectStore.prototype;
+  const refusing = vi.spyOn(ObjectStore.prototype, 'put').mockImplementation(function (name, ...rest) {
+    return name.endsWith('/') ? Promise.reject(new Fault('RN-AGENT-001', 'the agent is stopping')) : put.call(this, name, ...rest);
+  });
+  const effects = [(await json('put', path('halfway'))).error.effect, (await json('put', path('halfway'))).error.effect];
+  refusing.mockRestore();
+  expect(effects).toEqual([expect.stringMatching(/^The earlier steps of this command stay in effect/), 'Nothing was changed.']);
 });
 
 test('a mirror keeps a local file whose stored version has no copy left', async () => {

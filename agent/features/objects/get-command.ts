@@ -1,4 +1,4 @@
-import { rename, rmdir, stat, unlink } from 'node:fs/promises';
+import { lstat, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -9,26 +9,16 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { stateAt } from './as-of.ts';
+import { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from './contract.ts';
-import {
-  asidePath,
-  checkFolders,
-  compare,
-  download,
-  ignoreUnreadable,
-  makeFolder,
-  mtimeOf,
-  safeParts,
-  setFolderAttributes,
-  updateAttributes,
-} from './download.ts';
-import { notFound } from './engine/errors.ts';
-import { hasContentOf } from './etag.ts';
-import { type Attributes, folderAttributes, isFolderMarker, isLink, isSameTime } from './file-attributes.ts';
-import { bytesOf, encodePath, namesIn } from './local-path.ts';
-import { type LocalEntry, readTree } from './local-tree.ts';
-import { countFiles, refuseIfEmptied } from './mirror.ts';
-import { asFolder, historyUnder, objectsUnder } from './names.ts';
+import { asidePath, checkFolders, compare, download, type LocalState, makeFolder, safeParts, setFolderAttributes, updateAttributes } from './download.ts';
+import { errors, notFound } from './engine/errors.ts';
+import { folderAttributes, isFolderMarker, isLink } from './file-attributes.ts';
+import { deleteExtra, isRetained, type MirrorSource } from './local-mirror.ts';
+import { bytesOf, encodePath } from './local-path.ts';
+import { readTree } from './local-tree.ts';
+import { asFolder, foldersOf, historyUnder, objectsUnder } from './names.ts';
+import { ReadOnlyFolders } from './read-only-folders.ts';
 import { SimilarNames } from './similar-names.ts';
 import { type Advance, finish, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
 
@@ -37,6 +27,10 @@ interface Session {
   readonly context: VerbContext;
   readonly isDryRun: boolean;
   readonly isForced: boolean;
+  readonly content: ContentCheck;
+  readonly readOnly: ReadOnlyFolders;
+  /** Only for a mirror. */
+  readonly history: MirrorSource['history'] | undefined;
   readonly would: string[];
   readonly kept: NonNullable<TransferReport['kept']>;
 }
@@ -58,22 +52,34 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
     return undefined;
   }
 
-  const session: Session = { client, context, isDryRun: invocation.flag('dryRun'), isForced: invocation.flag('force'), would: [], kept: [] };
+  const isMirror = invocation.flag('mirror');
+  if (object !== undefined && isMirror) throw new Fault('RN-CLI-001', `--mirror needs a folder, and "${name}" is an object`);
+  const session: Session = {
+    client,
+    context,
+    isDryRun: invocation.flag('dryRun'),
+    isForced: invocation.flag('force'),
+    content: new ContentCheck(client, context),
+    readOnly: new ReadOnlyFolders(),
+    history: isMirror ? await historyUnder(client, asFolder(name), signal) : undefined,
+    would: [],
+    kept: [],
+  };
   const lastPart = (): string => safeParts(name.replace(/\/$/, '').split('/').at(-1) ?? '').join('');
   const isInFolder = typed === undefined || typed.endsWith('/') || (await stat(typed).catch(() => undefined))?.isDirectory() === true;
   const given = encodePath(typed ?? '');
   const target = object === undefined ? given || lastPart() : isInFolder ? join(given, lastPart()) : given;
-  if (object !== undefined && invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and "${name}" is an object`);
-  const removed = invocation.flag('mirror') ? await mirrorDeletions(session, asFolder(name), objects, target).catch(rethrowLocal) : undefined;
   const report =
     object === undefined
-      ? await getFolder(session, asFolder(name), objects, target).catch(rethrowLocal)
+      ? await getFolder(session, asFolder(name), objects, target)
+          .finally(() => session.readOnly.relock())
+          .catch(rethrowLocal)
       : await transfer(context, [object], true, async (_, advance) => {
           if (!session.isDryRun) await makeFolder(dirname(target), undefined);
-          return write(session, object, target, await compare(target, object), advance);
+          return write(session, object, target, await stateOf(session, target, object), advance);
         });
   if (session.isDryRun) return sayWould(context, ...session.would, ...report.failed.map((each) => `fail to download ${each.name}: ${each.error}`));
-  return finish(context, { ...report, ...(removed && { removed }), ...(session.kept.length > 0 && { kept: session.kept }) }, 'downloaded', ` to ${target}`);
+  return finish(context, { ...report, ...(session.kept.length > 0 && { kept: session.kept }) }, 'downloaded', ` to ${target}`);
 }
 
 /** One object, or else the content of the folder. */
@@ -95,22 +101,37 @@ async function select(
 }
 
 async function getFolder(session: Session, prefix: string, objects: readonly ObjectInfo[], target: string): Promise<TransferReport> {
-  const { context, isDryRun } = session;
-  const folders = folderAttributes(objects);
+  const { context, isDryRun, content, readOnly } = session;
+  const isMirror = session.history !== undefined;
+  if (!session.isForced) await content.load(target, prefix);
+  const deletions = await mirrorDeletions(session, prefix, objects, target);
+  const [folders, folderNames] = [folderAttributes(objects), foldersOf(objects.map(({ name }) => name))];
   const partsOf = (name: string): string[] => (name === prefix ? [] : safeParts(name.slice(prefix.length).replace(/\/$/, '')));
-  const enter = (parts: readonly string[]): Promise<string> =>
-    checkFolders(target, parts, isDryRun ? undefined : (depth): Attributes | undefined => folders.get(`${prefix}${parts.slice(0, depth).join('/')}/`));
+  const attributesAt = (parts: readonly string[]): ReturnType<typeof folders.get> => folders.get(prefix + asFolder(parts.join('/')));
+  // A dry run still finds what the mirror deletes first.
+  const pretended = new Set(isDryRun ? deletions.removed : []);
+  const isCleared = (parts: readonly string[]): boolean => parts.some((_, index) => pretended.has(join(target, ...parts.slice(0, index + 1))));
+  // A folder that the user made read-only stays so, unless it is a copy of a stored one.
+  const unlock = async (parts: readonly string[]): Promise<void> => {
+    const mode = attributesAt(parts)?.mode;
+    if (isMirror || (mode !== undefined && (parts.length > 0 || (mode & 0o200) === 0))) await readOnly.unlock(join(target, ...parts));
+  };
+  const create = (parts: readonly string[]): Promise<string> =>
+    checkFolders(target, parts, (path, depth) => unlock(parts.slice(0, depth - 1)).then(() => makeFolder(path, attributesAt(parts.slice(0, depth)))));
   const isNew = (await stat(bytesOf(target)).catch(() => undefined)) === undefined;
   if (isNew && !isDryRun) await makeFolder(dirname(target), undefined).then(() => makeFolder(target, folders.get(prefix)));
   const similar = new SimilarNames(objects.map(({ name }) => name));
   const getFile = async (object: ObjectInfo, advance: Advance): Promise<ObjectInfo | undefined> => {
     const parts = partsOf(object.name);
+    const [parents, path] = [parts.slice(0, -1), join(target, ...parts)];
+    if (folderNames.has(`${object.name}/`))
+      throw new Fault(errors['RN-OBJECT-006'], 'the store also has a folder of that name; download the object by itself, under another name');
+    if (isCleared(parts)) return write(session, object, path, 'outdated', advance);
     return similar.guard(object.name, target, parts, async () => {
-      const path = join(await checkFolders(target, parts.slice(0, -1)), parts.at(-1) ?? '');
-      const state = await compare(path, object);
-      if (state !== 'current') return enter(parts.slice(0, -1)).then(() => write(session, object, path, state, advance));
-      if (!isDryRun) await updateAttributes(path, object);
-      return undefined;
+      await checkFolders(target, parents);
+      const state = await stateOf(session, path, object);
+      if (!isDryRun) await (state === 'current' ? updateAttributes(path, object) : create(parents).then(() => unlock(parents)));
+      return state === 'current' ? undefined : write(session, object, path, state, advance);
     });
   };
   const files = objects.filter((object) => !isFolderMarker(object) && !isLink(object));
@@ -124,8 +145,10 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     return result;
   };
   await inTurn(objects.filter(isFolderMarker), async ({ name }) => {
-    const path = await enter(partsOf(name));
-    if (isDryRun && (await stat(bytesOf(path)).catch(() => undefined)) === undefined) session.would.push(`create the folder ${path}`);
+    const parts = partsOf(name);
+    if (!isDryRun) await create(parts);
+    else if (isCleared(parts) || (await stat(bytesOf(await checkFolders(target, parts))).catch(() => undefined)) === undefined)
+      session.would.push(`create the folder ${join(target, ...parts)}`);
     return undefined;
   });
   // Links come last and one at a time, so that none appears between the check of a path and its use.
@@ -133,17 +156,35 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     objects.filter((object) => !isFolderMarker(object) && isLink(object)),
     getFile,
   );
-  // A target that existed is the user's own folder, and keeps its mode.
-  const described = [...folders].filter(([name]) => name.startsWith(prefix) && (isNew || name !== prefix) && !isDryRun);
+  await readOnly.relock();
+  const described = [...folders].filter(([name]) => name.startsWith(prefix) && (isNew || isMirror || name !== prefix) && !isDryRun);
   const deepestFirst = described.map(([name, attributes]) => ({ name, attributes, size: 0 })).sort((a, b) => b.name.length - a.name.length);
   await inTurn(deepestFirst, async ({ name, attributes }) => {
-    if (!report.failed.some((failed) => failed.name === name)) await setFolderAttributes(await enter(partsOf(name)), attributes);
+    try {
+      // A target that existed is the user's own folder, and keeps its mode.
+      await setFolderAttributes(await create(partsOf(name)), isNew || name !== prefix ? attributes : { ...attributes, mode: undefined });
+    } catch (error) {
+      if (!report.failed.some((failed) => failed.name.startsWith(name))) throw error;
+    }
     return undefined;
   });
-  return { done: report.done.concat(links.done), unchanged: report.unchanged.concat(links.unchanged), failed: report.failed };
+  if (!isDryRun) await content.save();
+  return {
+    done: report.done.concat(links.done),
+    unchanged: report.unchanged.concat(links.unchanged),
+    failed: deletions.failed.concat(report.failed),
+    ...(isMirror && { removed: deletions.removed }),
+  };
 }
 
-async function write(session: Session, object: ObjectInfo, path: string, state: Awaited<ReturnType<typeof compare>>, advance: Advance): Promise<ObjectInfo> {
+/** A mirror replaces a newer file if the store retains its content. */
+async function stateOf({ content, history }: Session, path: string, object: ObjectInfo): Promise<LocalState> {
+  const state = await compare(path, object, content);
+  const others = history?.get(object.name)?.filter(({ version }) => version !== object.version) ?? [];
+  return state === 'newer' && others.length > 0 && (await isRetained(content, path, await lstat(bytesOf(path)), others)) ? 'outdated' : state;
+}
+
+async function write(session: Session, object: ObjectInfo, path: string, state: LocalState, advance: Advance): Promise<ObjectInfo> {
   const { client, context, isForced, would } = session;
   if (session.isDryRun) {
     if (state === 'newer' && !isForced) would.push(`keep the newer ${path} as ${await asidePath(path)}`);
@@ -152,12 +193,13 @@ async function write(session: Session, object: ObjectInfo, path: string, state: 
   }
   // Compared again, because the file may have been saved during the download.
   const beforeReplacing = async (): Promise<void> => {
-    if (isForced || (await compare(path, object)) !== 'newer') return;
+    if (isForced || (await stateOf(session, path, object)) !== 'newer') return;
     const keptAs = await asidePath(path);
     await rename(bytesOf(path), bytesOf(keptAs));
     keep(session, path, keptAs, `${path} was newer than the stored file, and is kept as ${keptAs}`);
   };
   await download(object, path, { client, signal: context.signal, advance, beforeReplacing });
+  client.noteChange();
   return object;
 }
 
@@ -166,35 +208,15 @@ function keep({ kept, context }: Session, path: string, keptAs: string, text: st
   if (!context.output.json) context.output.complain(printable(text));
 }
 
-/** A local deletion cannot be undone, so a file goes only if it matches a readable version of an object that was deleted. */
-async function mirrorDeletions(session: Session, prefix: string, objects: readonly ObjectInfo[], target: string): Promise<string[]> {
-  const { client, context, isForced, isDryRun } = session;
+async function mirrorDeletions(session: Session, prefix: string, objects: readonly ObjectInfo[], target: string): ReturnType<typeof deleteExtra> {
+  const { history, isDryRun } = session;
   const stats = await stat(bytesOf(target)).catch(() => undefined);
-  if (stats?.isDirectory() !== true) return [];
-  const [tree, history] = await Promise.all([readTree({ path: target, name: prefix.slice(0, -1), stats }), historyUnder(client, prefix, context.signal)]);
-  const names = new Set(objects.map(({ name }) => name));
-  const wasStored = async ({ name, path, stats: { size, mtimeMs } }: LocalEntry): Promise<boolean> => {
-    for (const version of history.get(name)?.filter((each) => !each.deleted && each.copies > 0 && each.size === size) ?? [])
-      if (isSameTime(mtimeOf(version), mtimeMs) || (await hasContentOf(bytesOf(path), version).catch(ignoreUnreadable))) return true;
-    return false;
-  };
-  const extra = tree.files.filter(({ name }) => !names.has(name));
-  const gone = new Set<LocalEntry>();
-  for (const file of extra) if (isForced || (await wasStored(file))) gone.add(file);
-  if (!isForced && gone.size > 0) refuseIfEmptied(`"${prefix}"`, countFiles(objects), tree.files.length - extra.length + gone.size);
-  for (const file of extra) if (!gone.has(file)) keep(session, file.path, file.path, `kept ${file.path}: the store has no copy of it; --force deletes it`);
-  const parentsOf = (all: Iterable<string>): Set<string> =>
-    new Set([...all].flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))));
-  const [current, former] = [parentsOf(names), parentsOf(history.keys())];
-  const removed = new Set<string>();
-  const remove = async (path: string, how: typeof unlink): Promise<void> => {
-    if (isDryRun) session.would.push(`delete ${path}`);
-    else await how(bytesOf(path));
-    removed.add(path);
-  };
-  for (const { path } of gone) await remove(path, unlink);
-  for (const { name, path } of tree.folders)
-    if (name !== prefix && !current.has(name) && (isForced || former.has(name)) && (await namesIn(path)).every((part) => removed.has(join(path, part))))
-      await remove(path, rmdir);
-  return [...removed];
+  if (history === undefined || stats?.isDirectory() !== true) return { removed: [], kept: [], failed: [] };
+  const deletions = await deleteExtra(await readTree({ path: target, name: prefix.slice(0, -1), stats }), { prefix, objects, history }, session);
+  // Before a link can take the place of a deleted folder.
+  await session.readOnly.relock();
+  for (const path of deletions.kept) keep(session, path, path, `kept ${path}: the store has no copy of it; --force deletes it`);
+  if (isDryRun) for (const path of deletions.removed) session.would.push(`delete ${path}`);
+  else if (deletions.removed.length > 0) session.client.noteChange();
+  return deletions;
 }

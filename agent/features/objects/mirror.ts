@@ -7,6 +7,7 @@ import { forEachLimited } from './engine/concurrency.ts';
 import { errors } from './engine/errors.ts';
 import { isFolderMarker } from './file-attributes.ts';
 import type { LocalTree } from './local-tree.ts';
+import { foldersOf } from './names.ts';
 import { patient } from './transfer.ts';
 import { counted } from './wording.ts';
 
@@ -29,6 +30,14 @@ export function deletedLocally(tree: LocalTree, stored: readonly ObjectInfo[]): 
   if (tree.unreadable.length > 0) return [];
   const present = new Set([...tree.files, ...tree.folders, ...tree.special].map(({ name }) => name));
   return stored.filter(({ name, conflictOf }) => !present.has(name) && conflictOf === null);
+}
+
+/** The objects whose name a local folder has taken, and the empty folders whose name a local file has taken. No disk could hold both. */
+export function replacedByOtherKind(tree: LocalTree, stored: readonly ObjectInfo[], failed: readonly { readonly name: string }[]): ObjectInfo[] {
+  const unfinished = foldersOf(failed.map(({ name }) => `${name}/`));
+  const folders = new Set(tree.folders.map(({ name }) => name).filter((name) => !unfinished.has(name)));
+  const files = new Set(tree.files.map(({ name }) => `${name}/`).filter((name) => !unfinished.has(name)));
+  return stored.filter((object) => (isFolderMarker(object) ? [...foldersOf([object.name])].some((name) => files.has(name)) : folders.has(`${object.name}/`)));
 }
 
 export function removeObjects(client: AgentClient, objects: readonly ObjectInfo[], acceptRisk: boolean, context: VerbContext): Promise<void> {

@@ -6,6 +6,11 @@ export function asFolder(name: string): string {
   return name === '' || name === '/' ? '' : name.replace(/\/?$/, '/');
 }
 
+/** The folders that hold these names, each with its final slash. */
+export function foldersOf(names: Iterable<string>): Set<string> {
+  return new Set([...names].flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))));
+}
+
 export async function* objectsUnder(client: AgentClient, prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
   for (let after: string | null = ''; after !== null;) {
     const page: { objects: ObjectInfo[]; next: string | null } = await client.call('objects.list', { prefix, after }, { signal, timeoutMs: 0 });

@@ -1,7 +1,7 @@
 /** The operations on stored objects, for the API and for other features. Callers validate names. */
 import { createHash } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
-import type { Location, ObjectInfo } from './contract.ts';
+import { type KeptAttributes, keptAttributes, type Location, type ObjectInfo } from './contract.ts';
 import type { Entry, Page, PageRequest } from './engine/catalog.ts';
 import { errors, notFound } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
@@ -29,6 +29,9 @@ export interface Part {
 export function systemName(path: string): string {
   return SYSTEM_PREFIX + path;
 }
+
+/** Versions are immutable, so a later change of tags or ACL is a record named `VERSION/FIELD` below this. */
+export const AMENDMENTS = systemName('s3/amendments/');
 
 const HEADS_PREFIX = `${UPLOADS_PREFIX}heads/`;
 const headOf = ({ name, upload }: UploadId): string => HEADS_PREFIX + name + SYSTEM_PREFIX + upload;
@@ -105,6 +108,12 @@ export class ObjectStore {
     return this.#node.catalog.byId(version);
   }
 
+  /** With the tags as they were last changed. Undefined if it has none. */
+  keptAttributesOf(version: string, written = this.detailsOf(version)?.attributes): KeptAttributes | undefined {
+    const kept = keptAttributes.safeParse({ ...written, ...this.#find(`${AMENDMENTS}${version}/tags`)?.attributes }).data ?? {};
+    return Object.keys(kept).length === 0 ? undefined : kept;
+  }
+
   conflicts(): ObjectInfo[] {
     return this.#describe(this.#node.catalog.conflictCopies(LIMITS.pageEntriesMax));
   }
@@ -157,7 +166,9 @@ export class ObjectStore {
     if (!live.includes(entry)) mayRestorePurged();
     const from = this.#describe([entry])[0] as ObjectInfo;
     if (dryRun) return { from, object: null };
-    return { from, object: this.#written(await writer.copy(name, [entry], { metadata: entry.metadata, etag: entry.etag, acceptRisk, author: this.#author })) };
+    const kept = this.keptAttributesOf(entry.id, entry.attributes);
+    const options = { metadata: entry.metadata, etag: entry.etag, acceptRisk, author: this.#author, ...(kept && { attributes: () => kept }) };
+    return { from, object: this.#written(await writer.copy(name, [entry], options)) };
   }
 
   async where(name: string, version?: string): Promise<Location> {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { Stats } from 'node:fs';
-import { type FileHandle, open, readlink, stat } from 'node:fs/promises';
+import { constants, type Stats } from 'node:fs';
+import { access, type FileHandle, open, readlink, stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -13,15 +13,16 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
+import { ContentCheck } from './content-check.ts';
 import { contract, type ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { redundancy } from './wording.ts';
-import { attributesOf, type Described, folderAttributes, hasAttributes, metadataOf, nextSequence } from './file-attributes.ts';
+import { attributesOf, type Described, folderAttributes, hasAttributes, isFolderMarker, metadataOf, nextSequence } from './file-attributes.ts';
 import { bytesOf, encodePath } from './local-path.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
-import { countFiles, deletedLocally, refuseIfEmptied, removeObjects } from './mirror.ts';
-import { asFolder, objectsUnder } from './names.ts';
+import { countFiles, deletedLocally, refuseIfEmptied, removeObjects, replacedByOtherKind } from './mirror.ts';
+import { asFolder, foldersOf, objectsUnder } from './names.ts';
 import { type Advance, finish, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
 
 const READ_BYTES = 256 * 1024;
@@ -52,7 +53,6 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
   if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
   if (invocation.flag('dryRun')) return sayWould(context, `store ${path} as ${name}`);
-  // Size and time identify a file only within its folder, so a single file is always sent.
   const send = stats?.isFile() !== true || stats.size === 0 ? putStream : putFile;
   const report = await transfer(context, [{ path, name, size: stats?.size ?? 0, parents: [] }], true, (source, advance) => send(session, source, advance));
   return finishPut(context, report);
@@ -62,39 +62,55 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
   const { client, options, acceptRisk } = session;
   const [tree, stored] = await Promise.all([readTree(root), Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal))]);
   for (const { path } of tree.special) session.note(`skipped ${path}: not a file, folder or link`);
-  const isMirror = invocation.flag('mirror');
-  const gone = isMirror ? deletedLocally(tree, stored) : [];
-  if (gone.length > 0 && !invocation.flag('force')) refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
+  const [isMirror, isDryRun] = [invocation.flag('mirror'), invocation.flag('dryRun')];
+  const missing = isMirror ? deletedLocally(tree, stored) : [];
+  if (missing.length > 0 && !invocation.flag('force')) refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
   const objects = new Map(stored.map((object) => [object.name, object]));
   const sequence = nextSequence(stored, Date.now());
-  const isStored = ({ name, stats }: LocalEntry): boolean => {
+  const content = new ContentCheck(client, context);
+  await content.load(root.path, asFolder(root.name));
+  const isStored = async ({ path, name, stats }: LocalEntry): Promise<boolean> => {
     const object = objects.get(name);
-    return object?.size === stats.size && object.copies > 0 && hasAttributes(attributesOf(object), stats);
+    return object !== undefined && object.copies > 0 && hasAttributes(attributesOf(object), stats) && content.matches(path, stats, object);
   };
   const undescribed = (described: readonly Described[]): LocalEntry[] => {
     const known = folderAttributes(described);
     return tree.folders.filter(({ name, stats }) => !hasAttributes(known.get(name), stats));
   };
-  if (invocation.flag('dryRun')) {
-    const files = tree.files.filter((file) => !isStored(file));
-    const sent = files.map(({ name, stats, parents }) => ({ name, metadata: metadataOf(stats, parents, sequence) }));
-    for (const { name } of gone) objects.delete(name);
-    const would = [...files, ...undescribed([...objects.values(), ...sent])].map(({ path, name }) => `store ${path} as ${name}`);
-    const lines = [...would, ...gone.map(({ name }) => `delete ${name}`), ...tree.unreadable.map(({ name, error }) => `fail to store ${name}: ${error}`)];
+  const filledFolders = foldersOf(isMirror ? [] : stored.flatMap((object) => (isFolderMarker(object) ? [] : [object.name])));
+  const toSend = new Set<LocalEntry>();
+  const report = await transfer(context, tree.files, false, async (file, advance) => {
+    if (await isStored(file)) return undefined;
+    if (filledFolders.has(`${file.name}/`))
+      throw new Fault(errors['RN-OBJECT-005'], 'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror');
+    if (isDryRun) {
+      if (file.stats.isFile()) await access(bytesOf(file.path), constants.R_OK);
+      return void toSend.add(file);
+    }
+    const object = await (file.stats.isSymbolicLink() ? putLink(session, file, sequence) : putFile(session, file, advance, sequence));
+    content.confirm(file.path, file.stats, object);
+    return object;
+  });
+  report.failed.push(...tree.unreadable);
+  const isWhole = report.failed.length === 0;
+  if (isMirror && !isWhole) session.note(`nothing ${isDryRun ? 'would be' : 'was'} deleted, because some files failed`);
+  const namesake = root.name.endsWith('/') ? null : await client.call('objects.stat', { name: root.name }, options);
+  const replaced = isMirror && !isWhole ? [] : replacedByOtherKind(tree, namesake === null ? stored : [namesake, ...stored], report.failed);
+  const gone = [...new Set([...(isWhole ? missing : []), ...replaced])];
+  for (const object of report.done) objects.set(object.name, object);
+  for (const { name } of gone) objects.delete(name);
+  if (isDryRun) {
+    const files = tree.files.filter((file) => toSend.has(file));
+    const described = new Map<string, Described>(objects);
+    for (const { name, stats, parents } of files) described.set(name, { name, metadata: metadataOf(stats, parents, sequence) });
+    const would = [...files, ...undescribed([...described.values()])].map(({ path, name }) => `store ${path} as ${name}`);
+    const lines = [...would, ...gone.map(({ name }) => `delete ${name}`), ...report.failed.map(({ name, error }) => `fail to store ${name}: ${error}`)];
     return sayWould(context, ...(lines.length === 0 ? ['store nothing'] : lines));
   }
 
-  const report = await transfer(context, tree.files, false, async (file, advance) =>
-    isStored(file) ? undefined : file.stats.isSymbolicLink() ? putLink(session, file, sequence) : putFile(session, file, advance, sequence),
-  );
-  report.failed.push(...tree.unreadable);
-  for (const object of report.done) objects.set(object.name, object);
-  if (isMirror && report.failed.length > 0) session.note('nothing was deleted, because some files failed');
-  else if (isMirror) {
-    await removeObjects(client, gone, acceptRisk, context);
-    for (const { name } of gone) objects.delete(name);
-    report.removed = gone.map(({ name }) => name);
-  }
+  await content.save();
+  await removeObjects(client, gone, acceptRisk, context);
+  if ((isMirror && isWhole) || gone.length > 0) report.removed = gone.map(({ name }) => name);
   const markers = await transfer(context, undescribed([...objects.values()]), false, ({ name, stats }) =>
     client.call('objects.put', { name, metadata: metadataOf(stats, [], sequence + 1), acceptRisk }, { ...options, body: Readable.from([]) }),
   );

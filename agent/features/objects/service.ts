@@ -39,6 +39,8 @@ const REBUILD_QUIET_MS = 5_000;
 export interface Objects {
   /** Creates the store if this is its first use. Open it anew for each request. It throws rather than return an incomplete view. */
   open(author?: Author): Promise<ObjectStore>;
+  /** Undefined before the store's first use. */
+  openIfCreated(): Promise<ObjectStore | undefined>;
   /** A secret that is the same on all nodes that have the key. The default is the store's first key. */
   deriveSecret(purpose: string, key?: string): Promise<Uint8Array>;
   /** The id of the key for new data. */
@@ -107,6 +109,7 @@ export function start(platform: Platform): Service<'objects'> {
   return {
     provides: {
       open: async (author) => new ObjectStore(await lifecycle.openForWriting(), author),
+      openIfCreated: () => ifCreated(),
       deriveSecret: async (purpose, id) => {
         const { keys } = await lifecycle.openForWriting();
         return (keys.get(id ?? '') ?? keys.root).derive(`secret ${purpose}`);
@@ -123,7 +126,15 @@ export function start(platform: Platform): Service<'objects'> {
       },
     },
     api: {
-      'objects.put': async ({ name, ...options }, { body, principal }) => (await forWriting(principal)).put(name, body, options),
+      'objects.put': async ({ name, attributes, ...options }, { body, principal }) =>
+        (await forWriting(principal)).put(name, body, { ...options, ...(attributes && { attributes: () => attributes }) }),
+      'objects.attributes': async ({ versions }) => {
+        const objects = await ifCreated();
+        return versions.flatMap((version) => {
+          const attributes = objects?.keptAttributesOf(version);
+          return attributes === undefined ? [] : [{ version, attributes }];
+        });
+      },
       async *'objects.get'({ offset, length, ...reference }) {
         yield* (await containing(reference.name)).read(reference, offset, length);
       },

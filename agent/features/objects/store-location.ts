@@ -8,6 +8,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MovePlan } from './contract.ts';
 import { errors } from './engine/errors.ts';
+import { networkMountOnTheWay } from './network-mount.ts';
 import { removeStoreFiles, sizeOfStore } from './store-files.ts';
 
 const recordSchema = z.object({
@@ -59,7 +60,7 @@ export class StoreLocation {
   /** Changes nothing. `path` is null for the system disk, and `id` is undefined before the mesh's first write. */
   async plan(id: string | undefined, path: string | null, replace: boolean): Promise<MovePlan> {
     const { dataDisk, stateDirectory } = this.#platform;
-    if (path !== null) this.#checkDisk(path);
+    if (path !== null) await this.#checkDisk(path);
     const [from, to] = [this.folderIfPresent(id ?? '') ?? null, join(dataDisk.folderOn(path, 'objects'), id ?? '')];
     if (from === null && !replace && (path === null || !dataDisk.isPrepared(path))) this.folder(id ?? '');
     const isCopied = id !== undefined && from !== null && from !== to;
@@ -89,8 +90,14 @@ export class StoreLocation {
     this.#save({ ...this.#record, vacated: undefined });
   }
 
-  #checkDisk(path: string): void {
+  async #checkDisk(path: string): Promise<void> {
     const refusal = (text: string, next: string): Fault => new Fault(errors['RN-OBJECT-011'], text, { next });
+    const remote = await networkMountOnTheWay(path);
+    if (remote !== undefined)
+      throw refusal(
+        `${path} is on a network or FUSE file system (${remote.type}), where the store's index is not safe and an outage would stop the agent`,
+        'Choose a disk that is attached to this node. To keep a copy on the share, use `robonet store backup`.',
+      );
     if (!existsSync(path) || !statSync(path).isDirectory())
       throw refusal(`${path} is not a folder that the agent can see`, 'Mount the disk under /mnt or /srv, in a folder that all users may enter.');
     if (this.#platform.dataDisk.isOnSystemDisk(path))

@@ -1,11 +1,9 @@
 /** What S3 knows about a version besides its metadata. Versions are immutable, so a later change of tags or ACL is a record of its own. */
 import * as z from 'zod';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
-import { type ObjectStore, systemName } from '#agent/features/objects/object-store.ts';
+import { AMENDMENTS, type ObjectStore } from '#agent/features/objects/object-store.ts';
+import { tagList } from './settings-schema.ts';
 
-export const AMENDMENTS = systemName('s3/amendments/');
-
-export const tagList = z.array(z.tuple([z.string(), z.string()]));
 export type Tags = z.infer<typeof tagList>;
 
 const checksum = z.object({ algorithm: z.string(), isComposite: z.boolean(), value: z.string() });

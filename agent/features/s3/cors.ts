@@ -1,7 +1,8 @@
 /** Which web pages may use a bucket from a browser. CORS grants no access: such requests still need a signature or a public object. */
 import type { IncomingMessage } from 'node:http';
 import type { ObjectStore } from '#agent/features/objects/object-store.ts';
-import { changeSetting, type CorsRule, settingOf } from './bucket-settings.ts';
+import { changeSetting, settingOf } from './bucket-settings.ts';
+import type { CorsRule } from './settings-schema.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
 import { S3Error } from './s3-error.ts';
 import { childrenOf, numberOf, readXml, textOf } from './xml.ts';

@@ -1,7 +1,8 @@
 /** A bucket's lifecycle configuration. `expiry.ts` applies it. */
 import { randomUUID } from 'node:crypto';
 import type { XmlElement } from '@rgrove/parse-xml';
-import { changeSetting, type ExpiryRule, settingOf } from './bucket-settings.ts';
+import { changeSetting, settingOf } from './bucket-settings.ts';
+import type { ExpiryRule } from './settings-schema.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
 import { notImplemented, S3Error } from './s3-error.ts';
 import { tagFields, tagsIn } from './tags.ts';

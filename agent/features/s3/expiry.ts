@@ -2,10 +2,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { OBJECT_LIMITS } from '#agent/features/objects/engine/limits.ts';
-import type { ObjectStore } from '#agent/features/objects/object-store.ts';
+import { AMENDMENTS, type ObjectStore } from '#agent/features/objects/object-store.ts';
 import { DAY } from '#core/time/time.ts';
-import { amended, AMENDMENTS } from './attributes.ts';
-import { type ExpiryRule, MARKERS, settingOf } from './bucket-settings.ts';
+import { amended } from './attributes.ts';
+import { MARKERS, settingOf } from './bucket-settings.ts';
+import type { ExpiryRule } from './settings-schema.ts';
 import { remove } from './versions.ts';
 
 /** `cutoff` is that of `state.retention`: the time must have passed by this node's running time as well as by its clock. */

@@ -28,6 +28,12 @@ export const S3_LIMITS = {
   /** Named keys of a mesh, and buckets of one key. */
   keysMax: 20,
   keyBucketsMax: 8,
+  /** A node confirms with the quorum that its copy of the keys is current, unless it did so this recently. */
+  keyCheckMs: 2_000,
+  /** A request waits this long for that confirmation. */
+  keyWaitMs: 3_000,
+  /** Requests also wait for the first confirmation until the endpoint has run this long. */
+  keyStartWaitMs: 20_000,
   /** Expiry rules are applied this often. */
   expiryMs: 60 * MINUTE,
 } as const;

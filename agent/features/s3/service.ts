@@ -7,6 +7,7 @@ import { type Credentials, type Key, type KeyFinder, REGION } from './credential
 import { CredentialHolders } from './holders.ts';
 import { S3_LIMITS, S3_PORT } from './limits.ts';
 import { NamedKeys } from './named-keys.ts';
+import { RevocationCheck } from './revocations.ts';
 import { S3Error } from './s3-error.ts';
 
 const EXPOSED: Problem = {
@@ -36,7 +37,9 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
   const unsubscribe = [generation.onChange('', forget), sourceKey.onChange('', forget), platform.members.onChange(forget)];
   const holders = new CredentialHolders(platform);
   const named = new NamedKeys(platform, objects);
+  const revocations = new RevocationCheck(platform);
   const findKey: KeyFinder = async (id) => {
+    await revocations.catchUp();
     const key = await named.find(id);
     if (key !== undefined) return key;
     if (holders.ended !== null) throw new S3Error('AccessDenied', 'The credentials have ended. See `robonet status`.');

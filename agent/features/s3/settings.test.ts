@@ -140,3 +140,51 @@ test('expiry rules delete what they choose, once the node has run that long', as
   await expire(store, () => Date.now() + 60_000);
   expect([await versions(), store.uploads('logs/'), store.purged('logs/').length]).toEqual([['keep true', 'old/a false'], [], 1]);
 });
+
+test('restores keep tags, checksums and parts, and a backup brings back a deleted bucket with its settings, as a private one', async () => {
+  const [Bucket, folder] = [await bucket('saved'), `${mesh.folder}/backup`];
+  const [small, big] = [
+    { Bucket, Key: 'small' },
+    { Bucket, Key: 'big' },
+  ];
+  const store = (...words) => agent.robonet(['store', ...words]);
+  await s3.putObject({
+    ...small,
+    Body: 'x',
+    Tagging: 'a=1',
+    ContentType: 'text/x-a',
+    Metadata: { who: 'me' },
+    ChecksumAlgorithm: 'SHA256',
+    ACL: 'public-read',
+  });
+  const { UploadId } = await s3.createMultipartUpload({ ...big, ChecksumAlgorithm: 'CRC32' });
+  const { ETag, ChecksumCRC32 } = await s3.uploadPart({ ...big, UploadId, PartNumber: 1, Body: 'part' });
+  await s3.completeMultipartUpload({ ...big, UploadId, MultipartUpload: { Parts: [{ PartNumber: 1, ETag, ChecksumCRC32 }] } });
+  await s3.putBucketCors({ Bucket, CORSConfiguration: { CORSRules: [{ AllowedOrigins: ['*'], AllowedMethods: ['GET'] }] } });
+  await store('backup', folder);
+  await s3.putObjectTagging({ ...small, Tagging: { TagSet: [{ Key: 'a', Value: '2' }] } });
+  expect((await store('backup', folder)).out).toContain('generation 2');
+  expect((await store('backup', folder)).out).toContain('generation 2');
+  const describe = async () => {
+    const { ContentType, Metadata, ChecksumSHA256 } = await s3.headObject({ ...small, ChecksumMode: 'ENABLED' });
+    const { Checksum, ObjectParts } = await s3.getObjectAttributes({ ...big, ObjectAttributes: ['Checksum', 'ObjectParts'] });
+    return [
+      ContentType,
+      Metadata,
+      ChecksumSHA256,
+      (await s3.getObjectTagging(small)).TagSet,
+      Checksum,
+      ObjectParts,
+      (await s3.getBucketCors({ Bucket })).CORSRules,
+    ];
+  };
+  const before = await describe();
+  await store('rm', '-r', Bucket);
+  await store('restore', '-r', Bucket);
+  expect(await describe()).toEqual(before);
+  await store('rm', '-r', '--purge', Bucket);
+  await s3.deleteBucket({ Bucket });
+  expect((await store('restore', Bucket, '--from', folder)).code).toBe(0);
+  expect([await describe(), (await fetch(url('saved/small'))).status]).toEqual([before, 403]);
+  expect((await store('restore', Bucket, '--from', folder, '--dry-run')).err).toContain('Nothing to restore');
+});

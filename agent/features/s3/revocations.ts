@@ -1,0 +1,53 @@
+/** Brings this node's copy of the keys up to date before one is accepted. Without a quorum the endpoint keeps serving from that copy. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { S3_LIMITS as LIMITS } from './limits.ts';
+
+const RETRY_MS = 100;
+
+export class RevocationCheck {
+  readonly #platform: Pick<Platform, 'store' | 'members' | 'log' | 'signal'>;
+  readonly #startedAt = performance.now();
+  #checkedAt = -Infinity;
+  #hasFailed = false;
+  #hasSucceeded = false;
+  #running: Promise<void> | undefined;
+
+  constructor(platform: Pick<Platform, 'store' | 'members' | 'log' | 'signal'>) {
+    this.#platform = platform;
+  }
+
+  async catchUp(): Promise<void> {
+    if (performance.now() - this.#checkedAt < LIMITS.keyCheckMs) return;
+    const running = (this.#running ??= this.#check().finally(() => (this.#running = undefined)));
+    // A node that is known to be cut off does not make every request wait.
+    if (this.#hasFailed && !this.#platform.members.online().some(({ leader }) => leader)) return;
+    await Promise.race([running, sleep(Math.max(LIMITS.keyWaitMs, this.#startWaitMs()), undefined, { ref: false })]);
+  }
+
+  /** A node that has just started needs time to find the others. */
+  #startWaitMs(): number {
+    return this.#hasSucceeded ? 0 : this.#startedAt + LIMITS.keyStartWaitMs - performance.now();
+  }
+
+  async #check(): Promise<void> {
+    const { store, log, signal } = this.#platform;
+    for (;;) {
+      const askedAt = performance.now();
+      try {
+        // Any linearizable read brings the whole local copy up to date.
+        await store.get('trusted/generation');
+        [this.#checkedAt, this.#hasFailed, this.#hasSucceeded] = [askedAt, false, true];
+        return;
+      } catch (error) {
+        if (this.#startWaitMs() > 0 && !signal.aborted) await sleep(RETRY_MS);
+        else {
+          if (!this.#hasFailed) log('warning', `S3 keys are checked against this node's copy, which may be outdated: ${messageOf(error)}`);
+          [this.#checkedAt, this.#hasFailed] = [this.#platform.members.online().some(({ leader }) => leader) ? performance.now() : -Infinity, true];
+          return;
+        }
+      }
+    }
+  }
+}
