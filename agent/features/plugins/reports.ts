@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
@@ -13,6 +14,7 @@ import { noBehaviour } from './runtime/activity.ts';
 import type { LocalPlugins } from './runtime/local-plugins.ts';
 
 const REPORT_MS_MAX = 5 * SECOND;
+const REASON_CHARACTERS_MAX = 200;
 
 export class Reports {
   readonly #platform: Platform;
@@ -71,6 +73,11 @@ export class Reports {
         ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, `robonet plugin show ${name}`)]
         : [];
     });
+    const unmeasured = [...this.#local.supervisors].flatMap(([name, { active }]) => {
+      if (active?.missingMetrics === undefined) return [];
+      const text = `plugin ${name} gives no reading, so alert rules on it cannot fire: ${printable(active.missingMetrics).slice(0, REASON_CHARACTERS_MAX)}`;
+      return warning('PLUGIN_METRIC_MISSING', text, `robonet plugin logs ${name}`);
+    });
     const suspended = this.#suspensions().map(({ text }) =>
       warning(
         'PLUGIN_SUSPENDED',
@@ -78,7 +85,7 @@ export class Reports {
         `Check that node's disk. Then \`robonet plugin resume ${/ of (\S+) \S+, installed at/.exec(text)?.[1] ?? 'NAME'}\` fetches a new copy.`,
       ),
     );
-    return [...[...disabled, ...suspended].map((problem): Problem => ({ ...problem, scope: 'mesh' })), ...local];
+    return [...[...disabled, ...suspended].map((problem): Problem => ({ ...problem, scope: 'mesh' })), ...local, ...unmeasured];
   }
 
   recordSuspensions(): void {

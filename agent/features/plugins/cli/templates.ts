@@ -64,7 +64,7 @@ permissions:
   'main.ts': `import type { Context, Plugin, Row } from './robonet.d.ts';
 
 function readSensors({ permissions, listFiles, readFile }: Context): Row[] {
-  return permissions.read.flatMap((bus) =>
+  const rows = permissions.read.flatMap((bus) =>
     listFiles(bus)
       .filter((name) => name.startsWith('28-'))
       .map((sensor) => {
@@ -73,6 +73,8 @@ function readSensors({ permissions, listFiles, readFile }: Context): Row[] {
         return { sensor, degrees: reading === undefined || reading === '85000' ? null : Number(reading) / 1000 };
       }),
   );
+  if (rows.length === 0) throw new Error('no sensor is connected');
+  return rows;
 }
 
 export default { queries: { 'NAME': readSensors } } satisfies Plugin;

@@ -11,7 +11,7 @@ import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import type { Query } from '../model/manifest.ts';
 import type { Activity } from './activity.ts';
-import { rowsOf, samplesOf } from './rows.ts';
+import { missingValue, rowsOf, samplesOf } from './rows.ts';
 import type { Runtime, SkillCall } from './runtime.ts';
 
 export class Instance {
@@ -23,6 +23,8 @@ export class Instance {
   /** Callers that ask at the same time share one result. */
   readonly #queries = new Map<string, Promise<Row[]>>();
   readonly #samples = new Map<string, readonly Sample[]>();
+  /** By query: how many collections in a row were incomplete, and why the last one was. */
+  readonly #gaps = new Map<string, { readonly count: number; readonly why: string }>();
   #stopped: Promise<void> | undefined;
 
   constructor(release: Release, manifestBytes: Uint8Array, runtime: Runtime, activity: Activity) {
@@ -34,6 +36,11 @@ export class Instance {
 
   get samples(): readonly Sample[] {
     return [...this.#samples.values()].flat();
+  }
+
+  /** Why metrics are missing. A single bad reading does not count. */
+  get missingMetrics(): string | undefined {
+    return [...this.#gaps.values()].find(({ count }) => count > 1)?.why;
   }
 
   runSkill(name: string, call: SkillCall): Promise<number> {
@@ -54,9 +61,15 @@ export class Instance {
     for (const [name, query] of Object.entries(queries))
       if (query.metrics)
         this.query(name, query).then(
-          (rows) => this.#samples.set(name, samplesOf(plugin, name, query, rows)),
-          () => this.#samples.delete(name),
+          (rows) => this.#collected(name, samplesOf(plugin, name, query, rows), missingValue(query, rows)),
+          (error: unknown) => this.#collected(name, [], messageOf(error)),
         );
+  }
+
+  #collected(name: string, samples: readonly Sample[], why: string | undefined): void {
+    this.#samples.set(name, samples);
+    if (why === undefined) this.#gaps.delete(name);
+    else this.#gaps.set(name, { count: (this.#gaps.get(name)?.count ?? 0) + 1, why });
   }
 
   /** Stops once the calls in progress have finished. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { httpRequest, isAllowed } from './http.ts';
+import { Instance } from './instance.ts';
 import { rowsOf, samplesOf } from './rows.ts';
 
 test.each([
@@ -24,6 +25,19 @@ test('rows keep only declared columns, of the declared type', () => {
   expect(rowsOf(query, JSON.parse('{"url": "a", "up": 1, "extra": 2, "__proto__": {"latency": 3}}'))).toEqual([{ url: 'a', latency: null, up: 1 }]);
   expect(() => rowsOf(query, [{ up: '1' }])).toThrow('up must be a number');
   expect(() => rowsOf(query, undefined)).toThrow('must return an object');
+});
+
+test('a query that keeps failing, or has a row without a value, is reported until it recovers', async () => {
+  let result;
+  const release = { manifest: { name: 'web', queries: { check: { ...query, metrics: true } } } };
+  const instance = new Instance(release, new Uint8Array(0), { query: async () => result }, { behaviour: {}, log: () => undefined });
+  const reasons = [];
+  for (result of ['broken', 'broken', [{ url: 'a', up: 1 }, { url: 'b' }], [{ url: 'a', up: 0 }], []]) {
+    instance.collectMetrics();
+    await new Promise(setImmediate);
+    reasons.push(instance.missingMetrics);
+  }
+  expect(reasons).toEqual([undefined, expect.stringContaining('check failed'), 'b has no value', undefined, undefined]);
 });
 
 test('metrics use base units and have one sample for each subject', () => {
