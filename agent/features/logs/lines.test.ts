@@ -1,9 +1,24 @@
 import { expect, test } from 'vitest';
 import { HOUR } from '#core/time/time.ts';
-import { gapsOf, inOrder, maskCredentials } from './lines.ts';
+import { gapsOf, inOrder, maskCredentials, mergeShared } from './lines.ts';
 import { formatLocal, parseMoment } from '#agent/cli/moment.ts';
 
 const line = (node, run, sequence, at) => ({ aid: node, node, run, sequence, at }) as never;
+
+test('a node that catches up adds no events, and a repeated change stays two', () => {
+  const event = (code, node, at) => ({ code, text: code, node, at }) as never;
+  const lines = [
+    ...[event('WORKFLOW_SAVED', 'a', 0), event('COMMAND_DONE', 'a', 1), event('MEMBER_DOWN', 'a', 2), event('WORKFLOW_SAVED', 'a', 3)],
+    ...['WORKFLOW_SAVED', 'COMMAND_DONE', 'MEMBER_DOWN', 'WORKFLOW_SAVED', 'COMMAND_DONE'].map((code) => event(code, 'b', HOUR)),
+  ];
+  expect(mergeShared(lines).map(({ line: { code }, nodes }) => `${code} ${nodes.join('')}`)).toEqual([
+    'WORKFLOW_SAVED ab',
+    'COMMAND_DONE ab',
+    'MEMBER_DOWN a',
+    'WORKFLOW_SAVED ab',
+    'MEMBER_DOWN b',
+  ]);
+});
 
 test('lines keep their order when a clock is set back, and restarts and silent nodes leave gaps', () => {
   const lines = inOrder([line('a', 'x', 2, 50), line('b', 'y', 1, 10), line('a', 'x', 1, 900), line('b', 'z', 1, 70)]);

@@ -10,6 +10,15 @@ const CREDENTIALS = [
   /((?:password|passwd|secret|token|api[_-]?key)=|--(?:password|token|api-key) )(?:"[^"]*"|'[^']*'|[^\s&'"]+)/gi,
 ];
 
+/** Events that every node observes by itself, at about the same time. */
+const OBSERVED = /^(MEMBER_|VOTERS_|LEADER_CHANGED|COMMAND_(?!TURN))/;
+const OBSERVED_WITHIN_MS = 5_000;
+/** Events that every node reads from the replicated log. One that was away records them when it catches up, however late. */
+const REPLICATED =
+  /^(VOTERS_|COMMAND_(?!TURN|REFUSED|FORWARDED)|WORKFLOW_(SAVED|REMOVED|FAILED|MISSED)|SCHEDULE_|SERVICE_CHANGED|ALERT_(RULES_CHANGED|SILENCE)|PLUGIN_SUSPENDED)/;
+/** Their text names the request, so a repetition is a replay of the log after a restart. */
+const UNIQUE = /^COMMAND_(REQUESTED|APPROVED|VETOED|EXPIRED|DONE|STOPPED|OUTCOME)$/;
+
 export function maskCredentials(text: string): string {
   return CREDENTIALS.reduce((masked, pattern) => masked.replace(pattern, '$1***'), text);
 }
@@ -27,6 +36,21 @@ export function inOrder(lines: readonly Line[]): readonly Line[] {
     return own.sort((a, b) => b.sequence - a.sequence).map((line) => ({ ...line, at: (latest = Math.min(latest, line.at)) }));
   });
   return corrected.sort((a, b) => a.at - b.at || a.sequence - b.sequence);
+}
+
+/** Shows an event that several nodes recorded once, at its first time. `lines` are in order. */
+export function mergeShared(lines: readonly Line[]): readonly { readonly line: Line; readonly nodes: readonly string[] }[] {
+  const events: { line: Line; nodes: string[] }[] = [];
+  for (const line of lines) {
+    const withinMs = REPLICATED.test(line.code ?? '') ? Infinity : OBSERVED.test(line.code ?? '') ? OBSERVED_WITHIN_MS : 0;
+    const isUnique = UNIQUE.test(line.code ?? '');
+    const same = events.findLast(
+      (event) => line.at - event.line.at < withinMs && event.line.text === line.text && (isUnique || !event.nodes.includes(line.node)),
+    );
+    if (same === undefined) events.push({ line, nodes: [line.node] });
+    else if (!same.nodes.includes(line.node)) same.nodes.push(line.node);
+  }
+  return events;
 }
 
 /** The time between two runs of an agent, and after the last line of a node that did not answer. `lines` are in order. */

@@ -11,12 +11,10 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { pad, printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import type { Line } from './contract.ts';
+import { mergeShared } from './lines.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 
 const AROUND_MS = 5 * MINUTE;
-/** Events that all nodes observe. The same one on several nodes within `SAME_EVENT_MS` is shown once. */
-const SHARED_EVENT = /^(MEMBER_|VOTERS_|LEADER_CHANGED|COMMAND_(?!TURN))/;
-const SAME_EVENT_MS = 5 * SECOND;
 const TRUNCATED = 'Older lines also match; narrow the time or raise --limit.';
 
 function format({ at, level, text }: Pick<Line, 'at' | 'level' | 'text'>, nodes: string, { palette }: Output): string {
@@ -76,14 +74,8 @@ export async function showTimeline(invocation: Invocation, { output, signal }: V
   output.document('timeline', timeline);
   if (timeline.truncated) output.note(TRUNCATED);
   if (timeline.lines.length === 0) output.note('No events in this period.');
-  const events: { line: Line; nodes: string[] }[] = [];
-  for (const line of timeline.lines) {
-    const same = events.findLast((event) => event.line.text === line.text && line.at - event.line.at < SAME_EVENT_MS && !event.nodes.includes(line.node));
-    if (same === undefined || !SHARED_EVENT.test(line.code ?? '')) events.push({ line, nodes: [line.node] });
-    else same.nodes.push(line.node);
-  }
   const rows = [
-    ...events.map(({ line, nodes }) => ({
+    ...mergeShared(timeline.lines).map(({ line, nodes }) => ({
       at: line.at,
       text: format(line, nodes.length > 1 ? `${line.node} +${String(nodes.length - 1)}` : line.node, output),
     })),

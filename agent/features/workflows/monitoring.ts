@@ -48,13 +48,16 @@ export function stalledProblem(reason: string): Problem {
 }
 
 /** Adds each new result to this node's event log. Returns the function that stops it. */
-export function recordEvents({ node }: Platform, { status, saved }: Repository): () => void {
+export function recordEvents({ node, clock }: Platform, { status, saved }: Repository): () => void {
   const current = (): Map<string, string | undefined> => new Map(status.list().map(({ key, value }) => [key, value.event?.id]));
+  const startedAt = clock.now().wall;
   let known = current();
   return status.onChange('', () => {
     for (const { key: name, value } of status.list()) {
       if (value.event === null || value.event.id === known.get(name)) continue;
-      const { code, text } = value.event;
+      const { code, text, at = Infinity } = value.event;
+      // After a restart the log is applied again. The second test is for a clock that was set back.
+      if (at < startedAt && startedAt <= clock.now().wall) continue;
       const schedule = saved.get(name)?.schedule?.id;
       node.record({ code, severity: code === 'SCHEDULE_RAN' ? 'notice' : 'warning', text, data: schedule === undefined ? { workflow: name } : { schedule } });
     }

@@ -87,7 +87,7 @@ export const statusRecord = z.object({
   /** Shown by `robonet status`. */
   told: z.object({ since: z.number(), text: z.string() }).nullable(),
   /** Every node adds it to its event log once. */
-  event: z.object({ id: z.string(), code: z.string(), text: z.string() }).nullable(),
+  event: z.object({ id: z.string(), code: z.string(), text: z.string(), at: z.number().optional() }).nullable(),
   skipped: skippedTimes.optional(),
 });
 

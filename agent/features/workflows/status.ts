@@ -25,7 +25,11 @@ export function workflowStatus(before: Status, run: RunRecord, records: Records)
   if (run.state === 'succeeded') return { ...before, told: null };
   if (run.state !== 'failed' || run.trigger.kind === 'manual') return before;
   const text = `run ${run.id} of ${run.workflow} failed at ${describeFailure(records)}`;
-  return { ...before, told: { since: before.told?.since ?? run.endedAt ?? 0, text }, event: { id: run.id, code: 'WORKFLOW_FAILED', text } };
+  return {
+    ...before,
+    told: { since: before.told?.since ?? run.endedAt ?? 0, text },
+    event: { id: run.id, code: 'WORKFLOW_FAILED', text, at: run.endedAt ?? undefined },
+  };
 }
 
 export function scheduleStatus(before: Status, schedule: ScheduleRecord, run: RunRecord, records: Records): Status {
@@ -40,7 +44,7 @@ export function scheduleStatus(before: Status, schedule: ScheduleRecord, run: Ru
     ...before,
     last: { ...end, nodes: [...end.nodes], at: run.startedAt, tookMs: Math.max(0, now - run.startedAt) },
     told: isShown ? { since: before.told?.since ?? now, text: end.text } : null,
-    event: isSame && !isAction ? before.event : { id: run.id, code: SCHEDULE_EVENTS[end.state], text: `"${schedule.sentence}": ${end.text}` },
+    event: isSame && !isAction ? before.event : { id: run.id, code: SCHEDULE_EVENTS[end.state], text: `"${schedule.sentence}": ${end.text}`, at: now },
   };
 }
 
@@ -57,9 +61,9 @@ export function missedStatus(
   const why = SKIP_REASONS[reason];
   const text = `the run at ${new Date(at).toISOString()} was skipped, because ${why}`;
   const [id, skipped] = [String(at), { count: (before.skipped?.count ?? 0) + 1, at, why }];
-  if (schedule === undefined) return { ...before, skipped, event: { id, code: 'WORKFLOW_MISSED', text: `${name}: ${text}` } };
+  if (schedule === undefined) return { ...before, skipped, event: { id, code: 'WORKFLOW_MISSED', text: `${name}: ${text}`, at: now } };
   const told = stepOf(schedule.steps, 'tell') === undefined || reason === 'running' ? before.told : { since: before.told?.since ?? now, text };
-  return { ...before, told, skipped, event: { id, code: 'SCHEDULE_MISSED', text: `"${schedule.sentence}": ${text}` } };
+  return { ...before, told, skipped, event: { id, code: 'SCHEDULE_MISSED', text: `"${schedule.sentence}": ${text}`, at: now } };
 }
 
 const named = (names: readonly string[] = []): readonly { readonly name: string }[] => names.map((name) => ({ name }));
