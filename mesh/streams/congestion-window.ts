@@ -11,6 +11,8 @@ const HEADER_BYTES = 256;
 const INITIAL_BYTES = 2 * LIMITS.inFlightBytesMin;
 /** The lowest round trip is forgotten after one to two such periods, because the path can change. */
 const BASE_PERIOD_MS = 30_000;
+/** The same for the highest speed, which a radio link can lose at any moment. */
+const SPEED_PERIOD_MS = 2_000;
 
 export class CongestionWindow {
   #bytes = INITIAL_BYTES;
@@ -19,6 +21,10 @@ export class CongestionWindow {
   #baseMs = Infinity;
   #recentBaseMs = Infinity;
   #periodEnd = 0;
+  /** The link carries at least this many bytes per millisecond, because it carried one segment that fast. */
+  #speed = 0;
+  #recentSpeed = 0;
+  #speedPeriodEnd = 0;
 
   get hasRoom(): boolean {
     return this.#inFlight < this.#bytes;
@@ -43,9 +49,22 @@ export class CongestionWindow {
     this.#recentBaseMs = Math.min(this.#recentBaseMs, rttMs);
     this.#baseMs = Math.min(this.#baseMs, rttMs);
     const delayMs = rttMs - this.#baseMs;
-    if (delayMs > LIMITS.queueDelayMsMax) this.#bytes = Math.max(LIMITS.inFlightBytesMin, this.#bytes - bytes / 2);
+    this.#noteSpeed(bytes / Math.max(rttMs, 1), now);
+    // So little cannot queue on this link, so the delay comes from a busy processor. Smaller segments would only cost that more time.
+    const harmless = Math.min(this.#bytes, (this.#speed * LIMITS.queueDelayMsMax) / 2);
+    if (delayMs > LIMITS.queueDelayMsMax) this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - bytes / 2);
     else if (delayMs < LIMITS.queueDelayMsMax / 2 && this.#inFlight * 2 >= this.#bytes) this.#bytes = Math.min(LIMITS.inFlightBytesMax, this.#bytes + bytes);
     this.#inFlight -= bytes;
+  }
+
+  #noteSpeed(speed: number, now: Millis): void {
+    if (now >= this.#speedPeriodEnd) {
+      this.#speed = now < this.#speedPeriodEnd + SPEED_PERIOD_MS ? this.#recentSpeed : 0;
+      this.#recentSpeed = 0;
+      this.#speedPeriodEnd = now + SPEED_PERIOD_MS;
+    }
+    this.#recentSpeed = Math.max(this.#recentSpeed, speed);
+    this.#speed = Math.max(this.#speed, speed);
   }
 
   /** The link failed; the next one may have another speed and frame size. */
