@@ -173,7 +173,7 @@ async function* readResponse(response: IncomingMessage): AsyncIterable<unknown> 
     for await (const chunk of response.setEncoding('utf8')) {
       text += String(chunk);
       if (text.length > ANSWER_BYTES_MAX) throw new Fault('RN-AGENT-009', `the agent's response is larger than ${String(ANSWER_BYTES_MAX)} bytes`);
-      if (type !== STREAM_TYPES.items) continue;
+      if (type !== STREAM_TYPES.items || !String(chunk).includes('\n')) continue;
       const lines = text.split('\n');
       text = lines.pop() ?? '';
       for (const line of lines) yield JSON.parse(line);

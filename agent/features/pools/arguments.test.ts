@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { checkReplacements, checkTemplate, commandFor } from './arguments.ts';
+import { checkReplacements, checkTemplate, commandFor, withoutPositions } from './arguments.ts';
 import { readLines } from './lines.ts';
 
 test('placeholders work as in GNU parallel', () => {
@@ -18,18 +18,24 @@ test('replacement strings give what the real GNU parallel gives', () => {
   const word = '<{}|{.}|{/}|{//}|{/.}|{a}>';
   const theirs = execFileSync('parallel', ['--will-cite', '--plain', '-kXqj1', 'printf', '%s\\n', word], { input: items.join('\n'), encoding: 'utf8' });
   expect(items.flatMap((item) => commandFor([word], item))).toEqual(theirs.trimEnd().split('\n'));
+  const lines = ['d/a.b', '', '{#}'];
+  for (const each of ['n{#}', '{#} {1} {1.}|{1/}|{-1//}|{1/.}']) {
+    const printed = execFileSync('parallel', ['--will-cite', '--plain', '-kq', 'echo', each], { input: lines.join('\n'), encoding: 'utf8' }).split('\n');
+    for (const index of [0, 2]) expect(commandFor([withoutPositions(each)], lines[index], String(index + 1))).toEqual([printed[index]]);
+  }
 });
 
 test('the other replacement strings of GNU parallel are refused', () => {
-  for (const word of ['{#}', 'out-{%}', '{1}', '{2/.}.png', '{= s/a/b/ =}', 'out/{1}_{2}.png', '--in={1}'])
-    expect(() => checkReplacements(['x', word]), word).toThrow('not supported');
+  for (const word of ['out-{%}', '{2}', '{2/.}.png', '{= s/a/b/ =}', 'out/{1}_{2}.png', '--in={3}'])
+    expect(() => checkReplacements(['x', withoutPositions(word)]), word).toThrow('not supported');
   expect(checkReplacements(['${1}', '${#}', '[0-9]{3}', '{print $1}', '{0}'])).toEqual([]);
 });
 
 test('braces of regular expressions and format strings are passed on, and workers take any', () => {
   for (const word of ['a{3}', '^.{80}', '-{3}', 'print("{0} {1}".format(1, 2))'])
-    expect(checkReplacements([word]), word).toEqual([expect.stringContaining('passed on')]);
-  expect(() => checkTemplate(['x', '{1}', '{#}'])).not.toThrow();
+    expect(checkReplacements([withoutPositions(word)]), word).toEqual([expect.stringContaining('passed on')]);
+  expect(['${1}', '[0-9]{1}', '{0} {1}'].map(withoutPositions)).toEqual(['${1}', '[0-9]{1}', '{0} {1}']);
+  expect(commandFor(['x', '{1}', '{#}'], 'a')).toEqual(['x', '{1}', '{#}', 'a']);
 });
 
 test('any item arrives unchanged, as one argument', () => {

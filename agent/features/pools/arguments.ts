@@ -4,7 +4,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 
 const PLACEHOLDER = /\{(\.|\/|\/\/|\/\.)?\}/g;
-const FOREIGN = /(?<!\$)\{(?:[#%]|-?\d*=.*=|-?[1-9]\d*(?:\.|\/|\/\/|\/\.)?)\}/;
+const NUMBER = /(?<!\$)\{#\}/g;
+/** The first or last input source of GNU parallel. There is only one here. */
+const POSITIONAL = /(?<!\$)\{-?1(\.|\/|\/\/|\/\.)?\}/g;
+const FOREIGN = /(?<!\$)\{(?:%|-?\d*=.*=|-?[1-9]\d*(?:\.|\/|\/\/|\/\.)?)\}/;
 /** Braces after a letter or a bracket are more likely a regular expression, and those among other punctuation a program's own format string. */
 const IN_PATH = /^(?:[\w./=-]*[\w-][/=_-]|\.*\/)?(?:\{[^{}]*\}[\w./-]*)+$/;
 const SHELL = /(?:^|\/)(?:sh|ash|bash|dash|ksh|zsh|fish)$/;
@@ -13,8 +16,10 @@ const hasPlaceholder = (word: string): boolean => word.search(PLACEHOLDER) !== -
 const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '');
 const withPlaceholder = (command: readonly string[]): readonly string[] => (command.some(hasPlaceholder) ? command : [...command, '{}']);
 
-/** Replaces `{}`, `{.}`, `{/}`, `{//}` and `{/.}` as GNU parallel does. */
-export function expand(word: string, item: string): string {
+export const hasNumber = (word: string): boolean => word.search(NUMBER) !== -1;
+
+/** Replaces `{}`, `{.}`, `{/}`, `{//}` and `{/.}` as GNU parallel does, and `{#}` if the item has a number. */
+export function expand(word: string, item: string, number?: string): string {
   const name = item.slice(item.lastIndexOf('/') + 1);
   const parts: Readonly<Record<string, string>> = {
     '.': withoutExtension(item),
@@ -22,12 +27,20 @@ export function expand(word: string, item: string): string {
     '//': posix.dirname(item).replace(/(?<=.)\/+$/, ''),
     '/.': withoutExtension(name),
   };
-  return word.replaceAll(PLACEHOLDER, (_, part?: string) => parts[part ?? ''] ?? item);
+  return (number === undefined ? word : word.replaceAll(NUMBER, number)).replaceAll(PLACEHOLDER, (_, part?: string) => parts[part ?? ''] ?? item);
 }
 
 /** Without a replacement string, the item is the last argument. */
-export function commandFor(template: readonly string[], item: string): readonly string[] {
-  return withPlaceholder(template).map((word) => expand(word, item));
+export function commandFor(template: readonly string[], item: string, number?: string): readonly string[] {
+  return (number !== undefined && template.some(hasNumber) ? template : withPlaceholder(template)).map((word) => expand(word, item, number));
+}
+
+/** For `map`. Writes `{1}` as `{}`, `{1.}` as `{.}` and so on, except in what looks like a regular expression or a format string. */
+export function withoutPositions(word: string): string {
+  const isFormat = /\{0[}:!]/.test(word);
+  return word.replaceAll(/\S+/g, (token) =>
+    token.replaceAll(POSITIONAL, (found, part?: string) => (part !== undefined || (IN_PATH.test(token) && !isFormat) ? `{${part ?? ''}}` : found)),
+  );
 }
 
 /** For `map`. Refuses a word that can only be meant as a replacement string of GNU parallel that this lacks, and returns warnings for doubtful ones. */
@@ -38,7 +51,7 @@ export function checkReplacements(words: readonly string[]): readonly string[] {
     if (!IN_PATH.test(word) && /^\{-?\d+\}$/.test(found))
       return /[\])]\{|\\\w\{/.test(word) ? [] : `${found} is passed on as it is; GNU parallel would replace it`;
     throw new Fault(errors['RN-POOL-002'], `the replacement string ${found} of GNU parallel is not supported`, {
-      next: 'Use {}, {.}, {/}, {//} or {/.}; $ROBONET_JOB_ID is the number of the line. To pass the text itself, put it in a script and send that with --file.',
+      next: 'Use {}, {.}, {/}, {//}, {/.} or {#}. To pass the text itself, put it in a script and send that with --file.',
     });
   });
 }

@@ -83,6 +83,31 @@ test('map sends each file, returns the results of successes, and resumes', async
   expect(await map()).toMatchObject({ code: 65, err: expect.stringContaining('would both return') });
 });
 
+test('map numbers its items, and resumes one whose file changed while it ran', async () => {
+  pipeIn('a\nb\n');
+  expect(await attic.robonet(['map', '--', 'echo', '{#}', '{1}'])).toMatchObject({ code: 0, out: '1 a\n2 b\n' });
+  const source = join(mesh.folder, 'changing.txt');
+  writeFileSync(source, 'old');
+  const options = ['--resume', `${source}.done`, '--trc', '{.}.{#}', '--', 'cp', '{}', '{.}.{#}'];
+  async function* thenChange() {
+    yield Buffer.from(`${source}\n`);
+    writeFileSync(source, 'newer');
+  }
+  vi.spyOn(process, 'stdin', 'get').mockReturnValue(thenChange() as never);
+  await attic.robonet(['map', ...options]);
+  pipeIn(source);
+  expect(await attic.robonet(['map', ...options])).toMatchObject({ code: 0, err: expect.not.stringContaining('came from') });
+  expect(readFileSync(join(mesh.folder, 'changing.1'), 'utf8')).toBe('newer');
+});
+
+test('a large result of map is not stored with its task', async () => {
+  const path = join(mesh.folder, 'large');
+  pipeIn(path);
+  const { code, err } = await attic.robonet(['map', '--on', 'shed', '--return', '{}', '--', 'sh', '-c', 'head -c 1000000 /dev/zero > "$1"', 'sh', '{}']);
+  expect([code, readFileSync(path).length], err).toEqual([0, 1_000_000]);
+  for (const agent of mesh.agents) expect((await agent.client.call('tasks', {}))[0].outputBytes).toBeLessThan(70_000);
+});
+
 test('deployed workers get approved secrets, which their results do not show', async () => {
   writeFileSync(join(mesh.folder, 'token'), 'quince');
   await attic.robonet(['secret', 'set', 'token', '--on', 'shed', '--file', join(mesh.folder, 'token')]);

@@ -37,7 +37,7 @@ const map: VerbSpec = {
   name: 'map',
   summary: 'run a command for each line of input, spread over the mesh',
   description:
-    'The line replaces {} in the arguments, or becomes the last one; no shell reads it. {.}, {/}, {//} and {/.} work as in GNU parallel. ' +
+    'The line replaces {} in the arguments, or becomes the last one; no shell reads it. {.}, {/}, {//}, {/.}, {1} and {#} work as in GNU parallel. ' +
     'Output comes in input order, at most 40 KiB for each line. Commands run in the sandbox of `robonet run`, at least once.',
   arguments: [commandArgument('the program and its arguments')],
   options: [

@@ -73,6 +73,7 @@ export const deployment = z.object({
     .array(z.object({ name: word.regex(/^(?!\.\.?$)[^/]{1,200}$/), base64: z.base64(), isExecutable: z.boolean() }))
     .readonly()
     .default([]),
+  isNumbered: z.boolean().optional().describe('the id of the job replaces {#} in the command'),
   grantToken: z.string().max(64).optional().describe('set if the operation `pools.grant` has approved this deployment on its nodes'),
 });
 export type Deployment = Readonly<z.infer<typeof deployment>>;

@@ -137,7 +137,7 @@ export class Deployments {
           stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is not a valid reply: ${printable(line.slice(0, 200))}`),
           failedAtStart: (reason) => log('warning', `the worker of pool ${pool} ${printable(reason)}`),
         })
-      : commandExecutor(launch, command);
+      : commandExecutor(launch, command, deployment.isNumbered);
     const worker = new Worker({ pool, label: '', concurrency, connect: this.#connect, executor });
     if (draining.signal.aborted) worker.drain();
     draining.signal.addEventListener('abort', () => worker.drain());

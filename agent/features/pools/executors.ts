@@ -11,13 +11,13 @@ import { type Executor, OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 const isCrash = (code: number | null): boolean => code === null || code === 126 || code === 127 || (code > 128 && code < 160);
 
 /** Starts the command once for each job, with the input as an argument. */
-export function commandExecutor(launch: Launch, template: readonly string[]): Executor {
+export function commandExecutor(launch: Launch, template: readonly string[], isNumbered = false): Executor {
   return {
     start: ({ id, input, attempt, token, timeoutMs }) => {
       const item: unknown = JSON.parse(input);
       const variables = { ROBONET_JOB_ID: id, ROBONET_ATTEMPT: String(attempt), ROBONET_FENCING_TOKEN: String(token) };
       try {
-        const child = launch(commandFor(template, typeof item === 'string' ? item : input), variables, timeoutMs);
+        const child = launch(commandFor(template, typeof item === 'string' ? item : input, isNumbered ? id : undefined), variables, timeoutMs);
         return { result: resultOf(child), stop: () => child.stop() };
       } catch (error) {
         return { result: Promise.resolve({ kind: 'failed', reason: `did not start: ${messageOf(error)}` }), stop: () => undefined };

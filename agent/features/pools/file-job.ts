@@ -1,20 +1,24 @@
 /** One item of `map` with files: a task that gets the item's files, and whose results are saved here if it succeeds. */
 import { isUtf8 } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { dirname, posix } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
+import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { type ResultFile, ResultFiles, type ResultSink } from '#agent/features/tasks/result-files.ts';
 import { filesAt, given, type LocalFile, sendInput } from '#agent/features/tasks/task-input.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
 import { commandFor, expand } from './arguments.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 import { OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 
 /** Moves each file to its path with its mode, and makes the folders of the results. */
 const ARRANGE = `while [ "$1" != -- ]; do
-  case $2 in */*) mkdir -p -- "\${2%/*}";; esac; [ -z "$1" ] || { chmod "$3" "$1"; mv -- "$1" "$2"; }; shift 3
+  case $2 in */*) [ -d "\${2%/*}" ] || mkdir -p -- "\${2%/*}";; esac; [ -z "$1" ] || { chmod "$3" "$1"; mv -- "$1" "$2"; }; shift 3
 done; shift; exec "$@"`;
 
 export interface FileJob {
@@ -28,38 +32,49 @@ export interface FileJob {
   readonly timeoutMs: number;
 }
 
+/** A line of the input. `id` is its number. */
+export interface FileItem {
+  readonly id: string;
+  readonly input: string;
+}
+
+export function pathsOf(templates: readonly string[], { id, input }: FileItem): readonly string[] {
+  return templates.map((template) => expand(template, input, id));
+}
+
 /** A command can write only below its working directory, so /a/b becomes a/b there, and ../b becomes __/b. */
 export function remotePath(path: string): string {
   return path.replace(/^\/+/, '').replaceAll(/(?<=^|\/)\.\.(?=\/|$)/g, '__');
 }
 
 /** The command of an item as its node runs it. */
-export function remoteCommand({ command, transfers, returns }: FileJob, item: string): readonly string[] {
-  const paths = new Set([...transfers, ...returns].map((template) => expand(template, item)));
-  const inside = commandFor(command, transfers.some((template) => template.startsWith('{}')) ? remotePath(item) : item);
-  return commandFor(command, item).map((word, index) => (index > 0 && paths.has(word) ? remotePath(word) : (inside[index] ?? word)));
+export function remoteCommand({ command, transfers, returns }: FileJob, item: FileItem): readonly string[] {
+  const { id, input } = item;
+  const paths = new Set(pathsOf([...transfers, ...returns], item));
+  const inside = commandFor(command, transfers.some((template) => template.startsWith('{}')) ? remotePath(input) : input, id);
+  return commandFor(command, input, id).map((word, index) => (index > 0 && paths.has(word) ? remotePath(word) : (inside[index] ?? word)));
 }
 
 /** The size and modification time of each file that goes with an item. */
-export function stampOf({ transfers }: FileJob, item: string): string {
+export function stampOf({ transfers }: FileJob, item: FileItem): string {
   const stamp = (path: string): string => {
     if (!existsSync(path)) return 'missing';
     const { size, mtimeMs } = statSync(path);
     return `${String(size)}@${String(Math.floor(mtimeMs))}`;
   };
-  return transfers.map((template) => stamp(expand(template, item))).join(' ');
+  return pathsOf(transfers, item).map(stamp).join(' ');
 }
 
 /** `crashed` if its node was lost. Throws a fault if it cannot start there. */
 export async function runFileJob(
   client: AgentClient,
   job: FileJob,
-  item: { id: string; input: string; attempt: number },
+  item: FileItem & { readonly attempt: number },
   node: string,
   signal: AbortSignal,
 ): Promise<Result> {
-  const sources = [...new Set(job.transfers.map((template) => expand(template, item.input)))];
-  const targets = job.returns.map((template) => expand(template, item.input));
+  const sources = [...new Set(pathsOf(job.transfers, item))];
+  const targets = pathsOf(job.returns, item);
   let sent: LocalFile[];
   try {
     sent = (await Promise.all(sources.map((path) => filesAt([path])))).flat().map((file, index) => ({ ...file, name: `.robonet-${String(index)}` }));
@@ -70,8 +85,8 @@ export async function runFileJob(
   const modeOf = (path: string): string => (((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o777) | 0o400).toString(8);
   const moves = [...sent.flatMap(({ name, path }) => [name, remotePath(path), modeOf(path)]), ...targets.flatMap((path) => ['', remotePath(path), ''])];
   const outputs = targets.map(remotePath);
-  const { task } = await client.call('run', {
-    command: ['/bin/sh', '-ec', ARRANGE, 'sh', ...moves, '--', ...remoteCommand(job, item.input)],
+  const order = {
+    command: ['/bin/sh', '-ec', ARRANGE, 'sh', ...moves, '--', ...remoteCommand(job, item)],
     environment: { ...job.env, ROBONET_JOB_ID: item.id, ROBONET_ATTEMPT: String(item.attempt) },
     timeoutMs: job.timeoutMs,
     memoryBytes: null,
@@ -85,6 +100,12 @@ export async function runFileJob(
     priority: 'normal',
     repeatable: false,
     dryRun: false,
+  } as const;
+  // Otherwise both nodes would write every result to their disks, in place of the results of other tasks.
+  const { task } = await client.call('run', { ...order, storedBytesMax: TASK_LIMITS.storedBytesMin }).catch((error: unknown) => {
+    // An earlier release refuses the field.
+    if (isFault(error) && error.message.includes('storedBytesMax')) return client.call('run', order);
+    throw error;
   });
   const id = task?.id ?? '';
   const returned = new Returned(targets);
@@ -102,11 +123,14 @@ export async function runFileJob(
     let last = task;
     for await (const piece of client.stream('tasks.output', { task: id }, { signal })) {
       last = piece.task;
+      // A queued task would wait for its node however long that is away.
+      if (last.state === 'waiting' && !(await isOnline(client, node, signal))) throw new Fault('RN-TASK-002', `${node} is offline`);
       reader.push(Buffer.from(piece.output, 'base64'));
     }
     const { rest, isComplete } = results.end();
     keep(rest);
     if (last?.state === 'unknown') return { kind: 'crashed', reason: last.reason ?? 'its node was lost' };
+    if (last?.state === 'overflow') return { kind: 'crashed', reason: 'its result files could not be fetched' };
     if (stdout.length > LIMITS.outputBytesMax)
       return { kind: 'failed', reason: `${OUTPUT_TOO_LARGE.reason?.split(';')[0] ?? ''}; write it to a file, and name that with --return` };
     const streams = {
@@ -116,15 +140,20 @@ export async function runFileJob(
     if (last?.state !== 'done' || last.exitCode !== 0)
       return { kind: 'failed', reason: last?.reason ?? `exited with code ${String(last?.exitCode)}`, ...streams };
     if (!isComplete) return { kind: 'crashed', reason: 'its result files arrived incomplete' };
-    returned.commit();
+    await returned.commit();
     return { kind: 'succeeded', ...streams };
   } catch (error) {
     await client.call('task-cancel', { task: id }).catch(() => undefined); // it has ended, or its timeout ends it
+    if (error instanceof Error && 'syscall' in error) return { kind: 'failed', reason: `its result cannot be saved on this computer: ${fileTrouble(error)}` };
     throw error;
   } finally {
     results.end();
     returned.discard();
   }
+}
+
+async function isOnline(client: AgentClient, node: string, signal: AbortSignal): Promise<boolean> {
+  return (await client.call('status', {}, { signal })).nodes.some(({ name, self, liveness }) => name === node && (self || liveness === 'up'));
 }
 
 /** Result files wait under temporary names, so that a failed command replaces nothing. */
@@ -148,8 +177,6 @@ class Returned implements ResultSink {
     return {
       write: (bytes) => writeFileSync(descriptor, bytes),
       finish: () => {
-        // The resume file must not name a result that a power cut can lose.
-        fsyncSync(descriptor);
         closeSync(descriptor);
         return path;
       },
@@ -157,7 +184,12 @@ class Returned implements ResultSink {
     };
   }
 
-  commit(): void {
+  async commit(): Promise<void> {
+    // The resume file must not name a result that a power cut can lose.
+    for (const partial of this.#partial.keys()) {
+      const file = await open(partial);
+      await file.sync().finally(() => file.close());
+    }
     for (const [partial, path] of this.#partial) renameSync(partial, path);
     this.#partial.clear();
   }

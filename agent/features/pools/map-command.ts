@@ -9,11 +9,11 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { checkReplacements, checkTemplate, commandFor, expand } from './arguments.ts';
+import { checkReplacements, checkTemplate, commandFor, expand, hasNumber, withoutPositions } from './arguments.ts';
 import { CALL_MS_MAX, deploymentOf, inputLines, requirePipedInput } from './command-input.ts';
 import type { Deployment, JobView } from './contract.ts';
 import { errors } from './errors.ts';
-import { type FileJob, remoteCommand, stampOf } from './file-job.ts';
+import { type FileItem, type FileJob, pathsOf, remoteCommand, stampOf } from './file-job.ts';
 import { mapFiles, type Slots } from './file-map.ts';
 import { countOf, exitCodeOf } from './job-text.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
@@ -25,34 +25,51 @@ const PREVIEWS_MAX = 5;
 export async function map(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const command = invocation.arguments;
-  output.note(...checkReplacements([...command, ...['transferfile', 'return', 'trc'].flatMap((option) => invocation.texts(option))]));
+  const command = invocation.arguments.map(withoutPositions);
+  const words = [...command, ...['transferfile', 'return', 'trc'].flatMap((option) => invocation.texts(option).map(withoutPositions))];
+  output.note(...checkReplacements(words));
   checkTemplate(command);
   requirePipedInput('seq 10 | robonet map -- factor {}');
-  const workers = await deploymentOf(invocation, command, invocation.number('jobs'));
+  const workers = { ...(await deploymentOf(invocation, command, invocation.number('jobs'))), ...(command.some(hasNumber) && { isNumbered: true }) };
   const path = invocation.text('resume');
   const job = await fileJobOf(invocation, workers);
   const fileWords = [...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]), ...(job?.returns ?? []).flatMap((file) => ['--return', file])];
   const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command]);
-  const savedResult = (item: string): JobView | undefined =>
-    (job?.returns ?? []).every((file) => existsSync(expand(file, item))) ? resume?.take(item, job && stampOf(job, item)) : undefined;
+  /** What a saved result depends on, besides the item. */
+  const circumstances = (item: FileItem): string | undefined =>
+    words.some(hasNumber) ? `#${item.id} ${job === undefined ? '' : stampOf(job, item)}` : job && stampOf(job, item);
+  /** By id, from before an item's files are sent: a file that changes later must run again. */
+  const sentAs = new Map<string, string | undefined>();
+  const savedResult = (item: FileItem): JobView | undefined => {
+    if (resume === undefined) return undefined;
+    const now = circumstances(item);
+    const saved = pathsOf(job?.returns ?? [], item).every((file) => existsSync(file)) ? resume.take(item.input, now) : undefined;
+    if (saved === undefined && job !== undefined && !replacesInput(job, item)) sentAs.set(item.id, now);
+    return saved;
+  };
+  const recordsOf = ({ id, input, result }: Item): Parameters<ResumeFile['append']>[0] => {
+    const files = sentAs.get(id) ?? circumstances({ id, input: input as string });
+    sentAs.delete(id);
+    return result?.state === 'succeeded' ? [{ input: input as string, output: result.output, worker: result.worker, files }] : [];
+  };
   const claim = resultClaims(job?.returns ?? []);
   async function* items(): AsyncGenerator<readonly Item[]> {
     for await (const lines of inputLines(invocation.flag('null') ? '\0' : undefined))
       yield lines.map(({ number, text }) => {
-        claim(text);
-        return { id: String(number), input: text, result: savedResult(text) };
+        const item = { id: String(number), input: text };
+        claim(item);
+        return { ...item, result: savedResult(item) };
       });
   }
 
   if (invocation.flag('dryRun')) {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
-    const left: string[] = [];
-    for await (const batch of items()) for (const { input, result } of batch) if (result === undefined) left.push(input as string);
+    const left: FileItem[] = [];
+    for await (const batch of items()) for (const { id, input, result } of batch) if (result === undefined) left.push({ id, input: input as string });
     const previews = left.slice(0, PREVIEWS_MAX).map((item) => {
-      const files = (verb: string, paths: readonly string[] = []): string[] => paths.map((file) => `${verb} ${quote(expand(file, item))}`);
-      const words = job === undefined ? commandFor(command, item) : remoteCommand(job, item);
-      return [...files('send', job?.transfers), `run ${words.map(quote).join(' ')}`, ...files('return', job?.returns)].join(', ');
+      const files = (verb: string, paths: readonly string[] = []): string[] => pathsOf(paths, item).map((file) => `${verb} ${quote(file)}`);
+      const run = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
+      return [...files('send', job?.transfers), `run ${run.map(quote).join(' ')}`, ...files('return', job?.returns)].join(', ');
     });
     return sayWould(context, `spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews);
   }
@@ -69,14 +86,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
         job === undefined
           ? client.stream('pools.map', request, { body, signal })
           : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
-      onResults: (done) =>
-        resume?.append(
-          done.flatMap(({ input, result }) =>
-            result?.state === 'succeeded'
-              ? { input: input as string, output: result.output, worker: result.worker, files: job && stampOf(job, input as string) }
-              : [],
-          ),
-        ),
+      onResults: (done) => resume?.append(done.flatMap(recordsOf)),
     },
     context,
   );
@@ -88,10 +98,10 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
 /** Undefined if no file goes with the items. */
 async function fileJobOf(invocation: Invocation, { command, env }: Deployment): Promise<FileJob | undefined> {
   const both = invocation.texts('trc');
-  const transfers = [...invocation.texts('transferfile'), ...(both.length > 0 ? ['{}'] : [])];
-  const returns = [...invocation.texts('return'), ...both];
+  const transfers = [...invocation.texts('transferfile'), ...(both.length > 0 ? ['{}'] : [])].map(withoutPositions);
+  const returns = [...invocation.texts('return'), ...both].map(withoutPositions);
   if (transfers.length + returns.length === 0) return undefined;
-  const fixed = returns.find((file) => expand(file, 'a/a.a') === expand(file, 'b/b.b'));
+  const fixed = returns.find((file) => expand(file, 'a/a.a', '1') === expand(file, 'b/b.b', '2'));
   if (fixed !== undefined)
     throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, { next: 'Name the result after its item, as in --return {.}.out.' });
   const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
@@ -99,12 +109,18 @@ async function fileJobOf(invocation: Invocation, { command, env }: Deployment): 
   return { command, env, transfers, returns, timeoutMs, files: await filesAt(invocation.texts('file')) };
 }
 
+/** Whether the item's results include one of the files that it was sent. */
+function replacesInput({ transfers, returns }: FileJob, item: FileItem): boolean {
+  return pathsOf(transfers, item).some((sent) => pathsOf(returns, item).some((path) => `${resolve(sent)}/`.startsWith(`${resolve(path)}/`)));
+}
+
 /** The returned function throws for an item whose result would replace another's. */
-function resultClaims(returns: readonly string[]): (item: string) => void {
+function resultClaims(returns: readonly string[]): (item: FileItem) => void {
   const owners = new Map<string, string>();
-  return (item) => {
-    // Items may share a folder, such as {//}.
-    for (const path of returns.filter((file) => expand(file, 'a/a.a') !== expand(file, 'a/b.b')).map((file) => expand(file, item))) {
+  // Items may share a folder, such as {//}.
+  const own = returns.filter((file) => expand(file, 'a/a.a') !== expand(file, 'a/b.b'));
+  return ({ id, input: item }) => {
+    for (const path of pathsOf(own, { id, input: item })) {
       const other = owners.get(resolve(path)) ?? item;
       if (other !== item)
         throw new Fault(errors['RN-POOL-002'], `${quote(other)} and ${quote(item)} would both return ${quote(path)}`, {

@@ -32,7 +32,7 @@ export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, s
         const bytes = transcript.read(offset, LIMITS.pieceBytesLocal);
         offset += bytes.length;
         yield { task: view, output: base64(bytes) };
-        if (truncated === undefined && offset >= LIMITS.outputBytesMax && offset === transcript.length) truncated = live === undefined || !(yield* live.read());
+        if (truncated === undefined && offset >= task.storedBytesMax && offset === transcript.length) truncated = live === undefined || !(yield* live.read());
         if (!isOver(view) || offset < view.outputBytes) continue;
         if (truncated === true && view.state !== 'overflow') yield { task: view, output: '', truncated };
         return;

@@ -64,7 +64,7 @@ export class Launcher {
         throw error;
       }
       void task.over.then(() => this.#copyElsewhere(order.id));
-    } else if (!(await this.#startAt(aid, order))) return false;
+    } else if (!(await this.#startAt(aid, order, task))) return false;
     task.move({ state: 'running', node, startedAt: Date.now(), position: null });
     return true;
   }
@@ -75,10 +75,10 @@ export class Launcher {
     else await this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered);
   }
 
-  async #startAt(aid: string, order: TaskOrder): Promise<boolean> {
+  async #startAt(aid: string, order: TaskOrder, local: Task): Promise<boolean> {
     const end = this.#spans?.begin(order.id, 'send', aid);
     try {
-      const { task } = await this.#send(aid, order);
+      const { task } = await this.#send(aid, order, local);
       end?.(task === null ? 'busy' : 'accepted');
       return task !== null;
     } catch (error) {
@@ -90,13 +90,15 @@ export class Launcher {
     }
   }
 
-  async #send(aid: string, order: TaskOrder): Promise<ResponseOf<'task.start'>> {
+  async #send(aid: string, order: TaskOrder, local: Task): Promise<ResponseOf<'task.start'>> {
     try {
       return await this.#peers.ask(aid, 'task.start', order.proof === undefined ? withoutProof(order) : order);
     } catch (error) {
-      // An earlier release refuses the unknown field.
-      if (order.proof === undefined || !isFault(error) || !error.message.includes('a message that this one cannot read')) throw error;
-      return this.#peers.ask(aid, 'task.start', withoutProof(order));
+      // An earlier release refuses the unknown fields.
+      const { storedBytesMax, ...known } = withoutProof(order);
+      if ((order.proof ?? storedBytesMax) === undefined || !isFault(error) || !error.message.includes('a message that this one cannot read')) throw error;
+      local.storedBytesMax = LIMITS.outputBytesMax;
+      return this.#peers.ask(aid, 'task.start', known);
     }
   }
 

@@ -20,6 +20,8 @@ export const TASK_LIMITS = {
   siteTimeoutMs: 10 * MINUTE,
   /** Output of one command that is stored. Further output goes only to an attached client, without limit. */
   outputBytesMax: 8 * 1024 * 1024,
+  /** The least that a task can ask to have stored instead. */
+  storedBytesMin: 64 * 1024,
   /** A command with further output waits this long for a client to attach, and is then stopped. */
   attachMsMax: 5 * SECOND,
   /** Input and output wait this long for more, so that they travel in full messages. */

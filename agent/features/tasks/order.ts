@@ -51,6 +51,7 @@ export const orderFields = {
     .string()
     .regex(/^\P{Cc}{1,800}\/$/u, { error: 'expected a folder of the store, such as results/' })
     .optional(),
+  storedBytesMax: z.int().min(LIMITS.storedBytesMin).max(LIMITS.outputBytesMax).optional(),
   grantToken: z.string().max(64).optional(),
 };
 

@@ -42,6 +42,26 @@ test('neither an unwanted nor a cut-off file is saved', () => {
   expect([files.end().isComplete, readdirSync(folder)]).toEqual([false, []]);
 });
 
+test('a link is sent if it is named, and reported if it is in a folder', () => {
+  const [folder, wanted] = [fresh(), ['out', 'named']];
+  const { stdout, stderr, status } = run('mkdir out; head -c 70000 /dev/zero > out/a; ln -s a out/link; ln -s out/a named', wanted);
+  new ResultFiles('id', wanted, folder).push(stdout);
+  expect([status, String(stderr)]).toEqual([0, 'robonet: ./out/link is not a regular file, and was left out\n']);
+  expect([readdirSync(join(folder, 'out')), readFileSync(join(folder, 'named')).length]).toEqual([['a'], 70_000]);
+});
+
+test.each([
+  ['a hunter2 MARK b', ['output']],
+  ['a MARK hunter2', ['files']],
+  ['a hun MARK ter2', []],
+])('masking %s reports %s, in chunks of any size', async (all, expected) => {
+  for (let size = 1; size <= all.length; size += 1) {
+    const places = [];
+    await text(Readable.from(all.match(new RegExp(`.{1,${size}}`, 'g'))).pipe(secretMask(['hunter2'], (where) => places.push(where), 'MARK')));
+    expect(places).toEqual(expected);
+  }
+});
+
 test('a secret is masked across chunks', async () => {
   expect(await text(Readable.from(['a hun', 'ter2 hun']).pipe(secretMask(['hunter2'])))).toBe('a ******* hun');
 });

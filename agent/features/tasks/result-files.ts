@@ -14,13 +14,19 @@ const HEADER_BYTES_MAX = 8_192;
 const SEND_FILES = String.raw`marker=$1; paths=$2; shift 2; "$@"; code=$?
 printf '\377%s' "$marker"; set -f; IFS='
 '
+each='for f; do
+  [ -f "$f" ] && { [ ! -L "$f" ] || [ "$f" = "./$path" ]; } || { echo "robonet: $f is not a regular file, and was left out" >&2; continue; }
+  s=$(stat -Lc "%s %a" "$f"); n=${'${s% *}'}
+  { printf "%s %s\0" "$s" "$f"
+    if [ $n -gt 65536 ] && dd iflag=count_bytes count=0 2>/dev/null; then dd iflag=count_bytes bs=256k count=$n 2>/dev/null; else head -c $n; fi; } < "$f"
+done'
 for path in $paths; do
   [ -e "./$path" ] || { echo "robonet: the command did not create $path" >&2; [ $code -ne 0 ] || code=1; continue; }
-  find -H "./$path" -type f -exec sh -ec 'send() { if [ $1 -gt 65536 ] && dd iflag=count_bytes count=0 2>/dev/null; then dd iflag=count_bytes bs=256k count=$1 2>/dev/null; else head -c $1; fi; }
-  for f; do s=$(stat -Lc %s "$f"); { printf "%s %s %s\0" $s $(stat -Lc %a "$f") "$f"; send $s; } < "$f"; done' sh {} + || exit 74
+  if [ -f "./$path" ]; then (set -e -- "./$path"; eval "$each"); else find -H "./$path" ! -type d -exec sh -ec "$each" sh {} +; fi
+  [ $? -eq 0 ] || exit 74
 done; printf '\0'; exit $code`;
 
-const markerOf = (id: string): string => createHash('sha256').update(`files ${id}`).digest('hex');
+export const markerOf = (id: string): string => createHash('sha256').update(`files ${id}`).digest('hex');
 
 export function withOutputs({ id, outputs }: Pick<TaskOrder, 'id' | 'outputs'>, command: readonly string[]): readonly string[] {
   return outputs === undefined ? command : ['/bin/sh', '-c', SEND_FILES, 'sh', markerOf(id), outputs.join('\n'), ...command];

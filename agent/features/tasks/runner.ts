@@ -11,8 +11,8 @@ import { type SkillProvider, type StoreAttacher, usesStore } from './execution.t
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { LiveOutput } from './live-output.ts';
 import type { Access } from './grants.ts';
-import { withOutputs } from './result-files.ts';
-import { secretMask } from './secret-mask.ts';
+import { markerOf, withOutputs } from './result-files.ts';
+import { MASKED, secretMask } from './secret-mask.ts';
 import { commandFor, type Skills } from './skills.ts';
 import { interrupted, type Task, type TaskEnd, type TaskOrder } from './task.ts';
 
@@ -74,14 +74,17 @@ export class Runner {
       });
     const child = store?.connect(started) ?? started;
     const secrets = Object.values(order.secrets ?? {});
-    const masked = (pipe: Readable): Readable => (secrets.length === 0 ? pipe : pipe.pipe(secretMask(secrets)));
-    const pipes = [masked(child.stdout), masked(child.stderr)] as const;
+    const masked = new Set<keyof typeof MASKED>();
+    const pipes: readonly [Readable, Readable] =
+      secrets.length === 0
+        ? [child.stdout, child.stderr]
+        : [child.stdout.pipe(secretMask(secrets, (where) => masked.add(where), markerOf(order.id))), child.stderr.pipe(secretMask(secrets))];
     const flushed = secrets.length === 0 ? [] : pipes.map((pipe) => new Promise((resolve) => pipe.once('close', resolve)));
     const live: LiveOutput = new LiveOutput({
       pause: () => pipes.forEach((pipe) => pipe.pause()),
       resume: () => pipes.forEach((pipe) => pipe.resume()),
       overflow: () => {
-        const reason = `it wrote more than ${formatBytes(LIMITS.outputBytesMax)} with no client attached; run it without --detach or --all, and add --follow to --json`;
+        const reason = `it wrote more than ${formatBytes(task.storedBytesMax)} with no client attached; run it without --detach or --all, and add --follow to --json`;
         if (this.#running.get(order.id)?.live === live) this.stop(order.id, 'overflow', reason);
       },
     });
@@ -94,7 +97,7 @@ export class Runner {
       this.stop(order.id, 'timeout', `timed out after ${formatDuration(order.timeoutMs)}`);
     }, order.timeoutMs);
     const take = (stream: 1 | 2) => (data: Buffer) => {
-      const room = LIMITS.outputBytesMax - task.transcript.length;
+      const room = task.storedBytesMax - task.transcript.length;
       if (room > 0) task.write(stream, data.subarray(0, room));
       if (data.length > room) live.write(stream, data.subarray(Math.max(0, room)));
     };
@@ -111,6 +114,7 @@ export class Runner {
     void child.exited.then(
       async (code) => {
         await Promise.all(flushed);
+        if (code === 0) for (const where of masked) take(2)(Buffer.from(`${MASKED[where]}\n`));
         await live.end();
         over(code);
       },

@@ -1,5 +1,6 @@
 /** This node's record of a task anywhere in the mesh: its submitter, node, state and output. */
 import type { Millis } from '#core/time/time.ts';
+import { TASK_LIMITS } from './limits.ts';
 import { type Stream, Transcript } from './transcript.ts';
 
 /** A file that is placed in the working directory before the command starts. */
@@ -32,6 +33,8 @@ export interface TaskOrder {
   readonly fromStore?: readonly { readonly name: string; readonly version?: string | undefined }[] | undefined;
   /** A folder of the store, with a final slash. The outputs go there instead of back to the client. */
   readonly toStore?: string | undefined;
+  /** Stores less of the output than usual, for a client that stays attached and keeps the rest itself. */
+  readonly storedBytesMax?: number | undefined;
   /** Claims a grant that was approved for this run. */
   readonly grantToken?: string | undefined;
   /** Shows the node that runs it which operator asked for it. It is not written to the queue file. */
@@ -108,6 +111,8 @@ export function copyOf(view: TaskView, now: Millis): Task {
 export class Task {
   /** Settles when it is over. */
   readonly over: Promise<void>;
+  /** Output beyond this is live. Only the nodes that submit and run the task know of a lower limit. */
+  storedBytesMax: number = TASK_LIMITS.outputBytesMax;
   #transcript: Transcript;
   #view: Omit<TaskView, 'outputBytes'>;
   readonly #waiting = new Set<() => void>();
@@ -144,7 +149,7 @@ export class Task {
 
   /** Sets the queue position without waking waiters. */
   place(position: number): void {
-    this.#view = { ...this.#view, position };
+    if (this.#view.state === 'waiting') this.#view = { ...this.#view, position };
   }
 
   write(stream: Stream, data: Uint8Array): void {
@@ -193,9 +198,10 @@ export class Task {
 }
 
 /** A task that has not started. */
-export function newTask({ id, command, attempt }: TaskOrder, by: Party): Task {
+export function newTask({ id, command, attempt, storedBytesMax = TASK_LIMITS.outputBytesMax }: TaskOrder, by: Party): Task {
   const ending = { exitCode: null, reason: null, tookMs: null };
-  return new Task({ id, command, state: 'waiting', node: by, by, ...ending, startedAt: Date.now(), attempt, position: null });
+  const task = new Task({ id, command, state: 'waiting', node: by, by, ...ending, startedAt: Date.now(), attempt, position: null });
+  return Object.assign(task, { storedBytesMax });
 }
 
 export function withoutProof(order: TaskOrder): TaskOrder {

@@ -1,6 +1,7 @@
 /** The attempts that run on this node. Each is on disk before it starts, so asking for it again never starts it twice. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { Listing } from '#agent/features/objects/contract.ts';
+import { isFolderMarker } from '#agent/features/objects/file-attributes.ts';
 import type { CallOptions } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
@@ -183,7 +184,7 @@ export class Attempts {
   }
 }
 
-/** A step cannot loop over pages, and one page would silently leave files out. */
+/** A step cannot loop over pages, and one page would silently leave files out. The markers of empty folders are not files. */
 async function listAll(api: UntypedApi, input: object, options: CallOptions): Promise<Listing> {
   const all = (await api.call('objects.list', input, options)) as Listing;
   while (all.next !== null) {
@@ -192,5 +193,5 @@ async function listAll(api: UntypedApi, input: object, options: CallOptions): Pr
     const { objects, folders, next } = (await api.call('objects.list', { ...input, after: all.next }, options)) as Listing;
     Object.assign(all, { objects: [...all.objects, ...objects], folders: [...all.folders, ...folders], next });
   }
-  return all;
+  return { ...all, objects: all.objects.filter((object) => !isFolderMarker(object)) };
 }

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { identifyRun } from '#agent/features/tasks/grants.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
 import { ResultFiles } from '#agent/features/tasks/result-files.ts';
+import { MASKED } from '#agent/features/tasks/secret-mask.ts';
 import type { GivenFile, TaskOrder, TaskView } from '#agent/features/tasks/task.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -12,7 +13,7 @@ import type { AttemptRequest, Outcome } from './contract.ts';
 import { isGranted, listOf, STREAMS } from './definition.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { followRequest } from './run-request.ts';
-import { findObject, outcomeOf } from './stored-values.ts';
+import { findFile, outcomeOf } from './stored-values.ts';
 import { Uploads } from './uploads.ts';
 
 const STDERR_BYTES = 300;
@@ -45,7 +46,7 @@ export async function startTask(
   const { api, members, clock } = platform;
   const { image, env = {}, stdin, memory, download = {}, on } = request.activity;
   const versions = new Map(Object.entries(request.versions ?? {}));
-  const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findObject(api, name, versions.get(name)) })));
+  const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findFile(api, name, versions.get(name)) })));
   const files = stored.filter(({ file }) => file !== STREAMS.download);
   const large = files.find(({ object }) => object.size > TASK_LIMITS.filesBytesMax);
   if (large !== undefined)
@@ -85,15 +86,18 @@ export async function startTask(
       for (const { object } of [...files, ...stored.filter((one) => !files.includes(one))])
         yield* api.stream('objects.get', { name: object.name, version: object.version });
     } catch (error) {
-      // The input ends short, so the command does not start.
       problem = `a stored file cannot be read: ${messageOf(error)}`;
-      return;
+      // Closing the input would let the command take a part of a streamed file for the whole.
+      throw error;
     }
     if (stdin !== undefined) yield Buffer.from(stdin);
   }
   if (stdin === undefined && stored.length === 0) return { id, input: Promise.resolve(null) };
-  // A command may exit without reading its input.
-  const sent = api.call('tasks.input', { task: id }, { body: body() }).catch(() => null);
+  // A command may exit without reading its input, and then there is nothing left to cancel.
+  const sent = api
+    .call('tasks.input', { task: id }, { body: body() })
+    .catch(() => (problem === null ? null : api.call('task-cancel', { task: id })))
+    .catch(() => null);
   return { id, input: sent.then(() => problem) };
 }
 
@@ -138,8 +142,9 @@ export async function finishTask({ api, members }: Platform, id: string, { activ
   stop.addEventListener('abort', cancel);
   try {
     let last: TaskView | undefined;
-    for await (const { task, output } of api.stream('tasks.output', { task: id })) {
-      last = task;
+    let isTruncated = false;
+    for await (const { task, output, truncated } of api.stream('tasks.output', { task: id })) {
+      [last, isTruncated] = [task, truncated === true];
       reader.push(Buffer.from(output, 'base64'));
       await uploads.drained();
     }
@@ -151,6 +156,9 @@ export async function finishTask({ api, members }: Platform, id: string, { activ
     const lastLine = stderr.toString().trim().split('\n').at(-1) ?? '';
     if (last.exitCode === null) return { ...result, error: last.reason ?? 'the command was killed from outside' };
     if (last.exitCode !== 0) return { ...result, error: `exit code ${String(last.exitCode)}${lastLine === '' ? '' : `: ${lastLine}`}` };
+    if (isTruncated && Object.keys(upload).length > 0) return { error: 'a part of its output was lost on the way, so nothing was stored', interrupted: true };
+    if (stderr.includes(MASKED.files) || (streamed !== undefined && stderr.includes(MASKED.output)))
+      return { error: 'an upload contains one of its secrets, which would be stored as asterisks; compress or encrypt it in the step' };
     const missing = wanted.find((file) => !isComplete || !files.saved.includes(file));
     if (missing !== undefined) return { error: `${missing} is not a complete file; to store a folder, pack it with tar` };
     return Object.keys(upload).length === 0 ? result : { ...result, stored: await uploads.commit() };

@@ -1,9 +1,11 @@
 /** Values that are too large for the replicated store or a message. They pass through the object store, named by their content. */
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
+import { isLink } from '#agent/features/objects/file-attributes.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -13,6 +15,7 @@ import type { StepRecord, StoredValue } from './records.ts';
 
 const PREFIX = '.workflow-values/';
 const [UNKNOWN_FILE_MS, KNOWN_FILE_MS, POLL_MS] = [2_000, 30_000, 100];
+const [LINKS_MAX, LINK_BYTES_MAX] = [8, 4_096];
 
 export async function storeText(api: ApiCaller, text: string): Promise<StoredValue> {
   const bytes = Buffer.from(text);
@@ -40,8 +43,21 @@ export async function outcomeOf(api: ApiCaller, output: unknown, isUsed = false)
   }
 }
 
+/** Follows links, whose stored content is only a path. */
+export async function findFile(api: ApiCaller, name: string, version: string | undefined): Promise<ObjectInfo> {
+  let object: ObjectInfo | null = await findObject(api, name, version);
+  for (let links = 0; object !== null && links <= LINKS_MAX; links += 1) {
+    if (!isLink(object)) return object;
+    if (object.size > LINK_BYTES_MAX) break;
+    const target: string = await readText(api.stream('objects.get', { name: object.name, version: object.version }));
+    const path: string = posix.join(posix.dirname(object.name), target);
+    object = posix.isAbsolute(target) || /^\.\.?(\/|$)/.test(path) ? null : await api.call('objects.stat', { name: path });
+  }
+  throw new Error(`${name} is a link that leads to no stored file`);
+}
+
 /** A file that was just stored on another node takes a moment to be known here. */
-export async function findObject(
+async function findObject(
   api: ApiCaller,
   name: string,
   version: string | undefined,

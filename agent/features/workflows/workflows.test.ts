@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -7,6 +7,7 @@ import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { activityOf } from './definition.ts';
 import { panels } from './panels.ts';
 import { renderActivity } from './render.ts';
+import { finishTask, startTask } from './run-task.ts';
 import { readWorkflowFile } from './workflow-file.ts';
 
 let mesh: TestAgents;
@@ -218,6 +219,33 @@ steps:
     expect(byName(await json('run', path))).toMatchObject({ piped: { output: '19999' }, word: { output: '20000' }, count: { output: '9000000' } });
   });
 
+  it('fans out over the files of a stored folder, through its links and without its empty folders', async () => {
+    const folder = join(mesh.folder, 'album');
+    mkdirSync(join(folder, 'empty'), { recursive: true });
+    writeFileSync(join(folder, 'a'), 'photo');
+    symlinkSync('a', join(folder, 'link'));
+    expect((await mesh.agents[0].robonet(['store', 'put', folder])).code).toBe(0);
+    const each = '{ for_each: "${{ steps.list.output.objects }}", download: { in: "${{ item.name }}" }, run: cat in }';
+    const run = await json('run', file('album', `steps:\n  list: { call: objects.list, with: { prefix: album/ }, on: attic }\n  each: ${each}\n`));
+    expect(run.steps.filter(({ name }) => name.startsWith('each[')).map(({ output }) => output)).toEqual(['photo', 'photo']);
+  });
+
+  it.each(['objects.get', 'tasks.output'])('stores nothing if %s ends early', async (broken) => {
+    const platform = mesh.agents[0].platform('workflows');
+    await platform.api.call('objects.put', { name: broken }, { body: Readable.from([Buffer.from('whole')]) });
+    async function* stream(method, input) {
+      for await (const item of platform.api.stream(method, input)) yield method === broken && method === 'tasks.output' ? { ...item, truncated: true } : item;
+      if (method === broken && method === 'objects.get') throw new Error('its holders are offline');
+    }
+    const faulty = { api: { call: (...words) => platform.api.call(...words), stream }, members: platform.members, clock: platform.clock };
+    const activity = { run: ['cat'], download: { '/dev/stdin': broken }, upload: { '/dev/stdout': `${broken}.copy` } };
+    const [request, { signal }] = [{ run: 'r', key: 'k', number: 1, activity, timeoutMs: 60_000 }, new AbortController()];
+    const { id, input } = await startTask(faulty, request, signal, () => null);
+    const { error } = await finishTask(faulty, id, request, signal);
+    expect([error, await input].join(' ')).toMatch(/holders are offline|lost on the way/);
+    expect(await platform.api.call('objects.stat', { name: `${broken}.copy` })).toBeNull();
+  });
+
   it('runs a long list in batches, and retries only its failed items', async () => {
     const ran: string[] = [];
     const handler = ({ input }) => (ran.push(input) === 3 ? Promise.reject(new Error('no paper')) : input);
@@ -237,6 +265,13 @@ steps:
     const path = file('granted', `inputs: { n: 1 }\nsteps:\n  a: ${step}\n`);
     const run = await json('run', path, '--yes');
     expect(byName(run)['a[0]'], JSON.stringify(run)).toMatchObject({ output: '12 ************ x 1', attempts: [{ node: 'shed' }] });
+
+    const dump = '{ run: "echo $T", on: shed, secrets: { T: token }, upload: { /dev/stdout: dump } }';
+    const logged = '{ run: "echo $T; echo fine > f", on: shed, secrets: { T: token }, upload: { f: fine } }';
+    expect(byName(await json('run', file('masked', `steps:\n  dump: ${dump}\n  logged: ${logged}\n`), '--yes'))).toMatchObject({
+      dump: { state: 'failed', note: expect.stringContaining('contains one of its secrets') },
+      logged: { state: 'succeeded' },
+    });
 
     const { workflow: definition } = readWorkflowFile(path);
     const activity = renderActivity(activityOf(definition.steps['a'], 'main'), { item: 'y', inputs: { n: '1' }, rules: 2 });
