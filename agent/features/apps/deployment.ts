@@ -115,13 +115,13 @@ export async function planChange(
 ): Promise<Deployment> {
   const spec = await specOf(true);
   const request = { name: current.name, ifRevision: current.revision, reason };
-  const { diff, needsApproval } = await client.call('services.apply', { ...request, spec, dryRun: true }, { signal: context.signal });
+  const { diff, needsApproval, version } = await client.call('services.apply', { ...request, spec, dryRun: true }, { signal: context.signal });
   const described = [...describeChanges(current.spec.containers ?? {}, spec.containers ?? {}), ...diff.filter((line) => !line.startsWith('container '))];
   return {
     name: current.name,
     changes: (described.length > 0 ? described : diff).map(printable),
     privileges: needsApproval ? privilegesOf(spec) : null,
-    submit: async () => apply(client, { ...request, spec: await specOf(false) }, context),
+    submit: async () => (diff.length === 0 && !needsApproval ? version : apply(client, { ...request, spec: await specOf(false) }, context)),
   };
 }
 

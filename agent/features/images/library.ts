@@ -73,8 +73,10 @@ export class Library {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness)) return { digest: known.key, architectures: known.value.architectures };
     const client = this.#clientFor(parseReference(image), signal);
-    const digest = await client.resolve();
-    return this.#pinOf(digest, await this.#variantsFor(image, digest, (...which) => client.document(...which)));
+    const digest = await client.resolve(known?.key);
+    const objects = digest === known?.key ? await this.objects() : undefined;
+    const read: ReadDocument = (each, kind) => (objects?.has(objectOf(each)) === true ? this.document(objects, each) : client.document(each, kind));
+    return this.#pinOf(digest, await this.#variantsFor(image, digest, read));
   }
 
   async *pull(image: string, freshness: Freshness, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {
@@ -87,7 +89,7 @@ export class Library {
     }
     const reference = parseReference(image);
     const client = this.#clientFor(reference, signal);
-    const digest = await client.resolve();
+    const digest = await client.resolve(known?.key);
     const objects = await this.objects();
     const documents = new Map<string, Uint8Array>();
     const variants = await this.#variantsFor(image, digest, async (each, kind) => {
@@ -205,7 +207,9 @@ export class Library {
     const platform = this.#platform;
     const credentials = async (): Promise<string | undefined> => {
       const secrets = await platform.use('secrets');
-      return secrets.readers(secretOf(reference)).length === 0 ? undefined : secrets.read(secretOf(reference), `images from ${reference.registry}`);
+      // A node without the secret can still fetch public images.
+      const isReader = secrets.readers(secretOf(reference)).includes(platform.members.self().aid);
+      return isReader ? secrets.read(secretOf(reference), `images from ${reference.registry}`) : undefined;
     };
     return new RegistryClient(reference, { insecure: platform.config.read(settings).insecure.split(/[\s,]+/), credentials, signal });
   }

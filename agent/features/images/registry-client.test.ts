@@ -83,3 +83,10 @@ test.each([
   const registry = await serve((request, response) => response.writeHead(status, { location: request.url }).end());
   await expect(clientFor(`${registry}/app`).resolve()).rejects.toMatchObject({ code });
 });
+
+test('an unchanged tag is confirmed without a download, also when the rate limit is reached', async () => {
+  const [known, other] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
+  const registry = await serve(({ method }, response) => response.writeHead(method === 'HEAD' ? 200 : 429, { 'docker-content-digest': known }).end());
+  expect(await clientFor(`${registry}/app`).resolve(known)).toBe(known);
+  await expect(clientFor(`${registry}/app`).resolve(other)).rejects.toMatchObject({ code: 'RN-IMAGE-003' });
+});

@@ -37,10 +37,15 @@ export class RegistryClient {
     this.#origin = new URL(`${scheme}://${registry === DOCKER_HUB ? 'registry-1.docker.io' : registry}`).origin;
   }
 
-  /** The digest that the tag stands for now. */
-  async resolve(): Promise<string> {
+  /** The digest that the tag stands for now. Whether that is still `known` is asked with HEAD, which Docker Hub's rate limit does not count. */
+  async resolve(known?: string): Promise<string> {
     const { target } = this.#reference;
     if (target.startsWith('sha256:')) return target;
+    if (known !== undefined) {
+      // The GET below reports any failure.
+      const response = await this.#request(`manifests/${target}`, 'HEAD').catch(() => undefined);
+      if (response?.destroy().statusCode === 200 && response.headers['docker-content-digest'] === known) return known;
+    }
     const bytes = await readAll(this.#read(`manifests/${target}`));
     this.#documents.set(digestOf(bytes), bytes);
     return digestOf(bytes);
@@ -57,16 +62,18 @@ export class RegistryClient {
     return this.#read(`blobs/${digest}`);
   }
 
-  async *#read(path: string): AsyncGenerator<Uint8Array> {
+  async #request(path: string, method: 'GET' | 'HEAD'): Promise<IncomingMessage> {
     const url = new URL(`/v2/${this.#reference.repository}/${path}`, this.#origin);
+    const { response, origin } = await this.#follow(url, this.#authorization, method);
+    // Also when a token has expired. A server to which the registry redirects must not choose where credentials go.
+    if (response.statusCode !== 401 || origin !== this.#origin) return response;
+    await this.#authenticate(response.destroy().headers['www-authenticate'] ?? '');
+    return (await this.#follow(url, this.#authorization, method)).response;
+  }
+
+  async *#read(path: string): AsyncGenerator<Uint8Array> {
     try {
-      let answer = await this.#follow(url, this.#authorization);
-      // Also when a token has expired. A server to which the registry redirects must not choose where credentials go.
-      if (answer.response.statusCode === 401 && answer.origin === this.#origin) {
-        await this.#authenticate(answer.response.destroy().headers['www-authenticate'] ?? '');
-        answer = await this.#follow(url, this.#authorization);
-      }
-      yield* this.#accepted(answer.response);
+      yield* this.#accepted(await this.#request(path, 'GET'));
     } catch (error) {
       if (isFault(error) || this.#options.signal.aborted) throw error;
       const { registry } = this.#reference;
@@ -93,7 +100,11 @@ export class RegistryClient {
   }
 
   /** Only the first origin gets the credentials. */
-  async #follow(first: URL, authorization: string | undefined): Promise<{ readonly response: IncomingMessage; readonly origin: string }> {
+  async #follow(
+    first: URL,
+    authorization: string | undefined,
+    method: 'GET' | 'HEAD' = 'GET',
+  ): Promise<{ readonly response: IncomingMessage; readonly origin: string }> {
     let url = first;
     for (let redirects = 0; redirects <= LIMITS.redirectsMax; redirects += 1) {
       if (url.protocol !== 'https:' && this.#origin.startsWith('https:')) throw new Error(`it refers to ${url.origin}, which has no TLS`);
@@ -102,7 +113,7 @@ export class RegistryClient {
         'user-agent': 'roboNet',
         ...(authorization !== undefined && url.origin === first.origin && { authorization }),
       };
-      const response = await sendOutgoing(url, { method: 'GET', headers, signal: this.#options.signal, idleMs: LIMITS.idleMsMax });
+      const response = await sendOutgoing(url, { method, headers, signal: this.#options.signal, idleMs: LIMITS.idleMsMax });
       const { statusCode = 0, headers: received } = response;
       if (!REDIRECTS.includes(statusCode) || received.location === undefined) return { response, origin: url.origin };
       response.destroy();
@@ -116,7 +127,7 @@ export class RegistryClient {
     const { registry, name } = this.#reference;
     if (statusCode === 200) return response;
     response.destroy();
-    const store = `store USER:PASSWORD with \`robonet secret set ${secretOf(this.#reference)}\``;
+    const store = `store USER:PASSWORD with \`robonet secret set ${secretOf(this.#reference)}\` for the node that you are connected to`;
     if (statusCode === 404) throw new Fault(errors['RN-IMAGE-001'], `the image ${name} does not exist`);
     if (statusCode === 401 || statusCode === 403)
       throw new Fault(errors['RN-IMAGE-004'], `the image ${name} does not exist, or needs other credentials`, {

@@ -51,6 +51,11 @@ export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): numbe
   return startPeriodMs ?? (containers === undefined ? LIMITS.startPeriodMs : allowed);
 }
 
+/** Containers stop one after another, each within its own time. */
+export function stopPeriodOf({ stopTimeoutMs = LIMITS.stopGraceMs, containers }: ServiceSpec): number {
+  return containers === undefined ? stopTimeoutMs : Object.values(containers).reduce((sum, each) => sum + (each.stopTimeoutMs ?? stopTimeoutMs), stopTimeoutMs);
+}
+
 /** Its command, or its images. */
 export function describeProgram({ command, containers }: ServiceSpec): string {
   const describe = ({ image, command: words = [] }: ContainerSpec): string =>

@@ -64,7 +64,7 @@ export async function imagesInUse({ records }: Parts): Promise<{ digest: string;
   const uses = (user: string, specs: readonly (ServiceSpec | null | undefined)[]): { digest: string; user: string }[] =>
     specs.flatMap((spec) => (spec == null ? [] : [...imagesOf(spec), ...bundlesOf(spec)])).map((digest) => ({ digest, user }));
   return [
-    ...definitions.entries.flatMap(({ key, value }) => uses(key, [value.spec, value.previous])),
+    ...definitions.entries.flatMap((entry) => uses(entry.key, [entry.value.spec, entry.value.previous, records.rollbackOf(entry)])),
     ...placements.entries.flatMap(({ key, value }) => uses(key, Object.values(value.versions))),
     ...histories.entries.flatMap(({ key, value }) => (value.at(-1)?.spec === null ? uses(`${key} (stopped)`, [value.at(-2)?.spec]) : [])),
   ];

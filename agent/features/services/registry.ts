@@ -9,7 +9,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
 import { checkPushers, withPins } from './container-definition.ts';
-import { describePrivileges, describeProgram } from './containers.ts';
+import { describePrivileges, describeProgram, stopPeriodOf } from './containers.ts';
 import { type Applied, type ChangeAction, serviceSpec, type ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
 import { type Change, withChange } from './history.ts';
@@ -112,7 +112,7 @@ export class Registry {
 
   async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
     const { records, nodes } = this.#parts;
-    const timeouts = records.historyOf(name).map(({ spec }) => spec?.stopTimeoutMs ?? 0);
+    const timeouts = records.historyOf(name).map(({ spec }) => (spec === null ? 0 : stopPeriodOf(spec)));
     const deadline = performance.now() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
     const unconfirmed = hosts.map(async (node) => {
       for (; nodes.isOnline(node) && performance.now() < deadline; await sleep(100, undefined, { signal }))

@@ -7,7 +7,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { startPeriodOf } from './containers.ts';
+import { startPeriodOf, stopPeriodOf } from './containers.ts';
 import type { ServiceView } from './contract.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
@@ -66,7 +66,7 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
 
 /** Time for one replica to stop and for its successor to start. */
 function patienceFor({ spec, previous }: ServiceView): number {
-  const stopMs = Math.max(spec.stopTimeoutMs ?? 0, previous?.stopTimeoutMs ?? 0);
+  const stopMs = Math.max(stopPeriodOf(spec), stopPeriodOf(previous ?? spec));
   return startPeriodOf(spec) + stopMs + 3 * LIMITS.stopGraceMs;
 }
 

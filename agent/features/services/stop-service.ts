@@ -3,12 +3,10 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { MINUTE } from '#core/time/time.ts';
-import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
 /** Returns the nodes on which it may still run. */
 export async function stopAndWait(client: AgentClient, name: string, context: VerbContext): Promise<readonly string[]> {
-  const options = { signal: context.signal, timeoutMs: LIMITS.stopTimeoutMsMax + MINUTE };
+  const options = { signal: context.signal, timeoutMs: 0 };
   try {
     return (await client.call('services.stop', { name }, options)).unconfirmed;
   } catch (error) {
