@@ -105,7 +105,7 @@ export class Collector {
 function viewsOf(entries: readonly Entry<ImageRecord>[], uses: readonly Use[]): ImageView[] {
   return entries
     .filter(({ value }) => value.name !== '')
-    .map(({ key: digest, value: { usedAt: _usedAt, ...image } }) => ({
+    .map(({ key: digest, value: { usedAt: _usedAt, pushers: _pushers, ...image } }) => ({
       digest,
       ...image,
       usedBy: [...new Set(uses.filter((use) => use.digest === digest).map(({ user }) => user))],
