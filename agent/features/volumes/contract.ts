@@ -206,6 +206,7 @@ export const contract = {
     VOLUME_MOVED: "a service's volumes have a new holder, or were restored, imported or removed",
     VOLUME_CHANGES_LOST: 'a standby took over, and lacks the last changes of the former holder',
     VOLUME_CHANGES_KEPT: 'a former holder has kept its unreplicated changes as a snapshot',
+    VOLUME_LEASE_ENDED: 'a service was killed, because its node was cut off or too slow to renew the lease of its volumes',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
     VOLUME_LAGGING: "a standby's copy of a volume is out of date",

@@ -8,7 +8,7 @@ import { Copy } from './copy.ts';
 import { refused } from './errors.ts';
 import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import type { Parts } from './parts.ts';
+import { nameOf, type Parts } from './parts.ts';
 import { Queue } from './queue.ts';
 import { swapRecord } from './record-writes.ts';
 import type { VolumeSet } from './records.ts';
@@ -34,6 +34,8 @@ export class LocalSet {
   isClosed = false;
   #isRetiring = false;
   #roomMadeAt = -Infinity;
+  /** The deadline that the fence was last given, unless that had already passed. */
+  #fencedAt = Infinity;
   readonly #writes = new Queue();
   readonly #pin: StateFile;
   #isPinSaved: boolean;
@@ -98,7 +100,7 @@ export class LocalSet {
     const { deadline, isPinned } = this.lease;
     // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
     if (deadline !== undefined && hasSystemd())
-      this.fence.setDeadline(this.isClosed || this.#isRetiring ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline);
+      this.#setDeadline(this.isClosed || this.#isRetiring ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline);
     if (isPinned === this.#isPinSaved) return;
     if (isPinned) this.#pin.writeJson(this.self);
     else this.#pin.remove();
@@ -134,5 +136,16 @@ export class LocalSet {
   forget(): void {
     if (hasSystemd()) this.fence.setDeadline(0);
     if (this.#isPinSaved) this.#pin.remove();
+  }
+
+  /** The service's own log shows only a SIGKILL, so the timeline gives the reason. */
+  #setDeadline(deadline: number): void {
+    const { parts, service } = this;
+    const [now, earlier] = [sinceBoot(), this.#fencedAt];
+    this.fence.setDeadline(deadline);
+    this.#fencedAt = deadline > now ? deadline : Infinity;
+    if (now < earlier || parts.demandOf?.(service)?.isRunning !== true) return;
+    const text = `service ${service} was killed on ${nameOf(parts, this.self)}, which could not confirm in time that it still holds the volumes`;
+    parts.platform.node.record({ code: 'VOLUME_LEASE_ENDED', severity: 'warning', text });
   }
 }

@@ -35,12 +35,12 @@ export class Problems {
     return [...ofMesh, ...this.#unavailable(), ...this.#lagging(), ...this.#space()];
   }
 
-  #lost(service: string, { loss, holder, epoch }: VolumeSet): readonly Problem[] {
+  #lost(service: string, { loss, holder }: VolumeSet): readonly Problem[] {
     if (loss === null) return [];
     const node = nameOf(this.#parts, loss.node);
     const text = `service ${service} failed over to ${nameOf(this.#parts, holder)} and ${describeLoss({ ...loss, node })}`;
     const next = `When ${node} is back, \`robonet volume snapshots ${service}\` lists them as unreplicated. Then run \`robonet volume dismiss ${service}\`.`;
-    return [{ code: 'VOLUME_CHANGES_LOST', severity: 'critical', subject: `${service} ${String(epoch)}`, text, next }];
+    return [{ code: 'VOLUME_CHANGES_LOST', severity: 'critical', subject: `${service} ${String(loss.since)}`, text, next }];
   }
 
   #waiting(service: string, record: VolumeSet): readonly Problem[] {

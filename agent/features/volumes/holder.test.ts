@@ -1,0 +1,50 @@
+import { expect, test, vi } from 'vitest';
+import { Holder } from './holder.ts';
+
+/** The holder `a` after a restart in epoch 2, with a valid lease. Its standby `b` has not been asked yet. */
+function restarted(own, standby) {
+  const record = { epoch: 2, holder: 'a', standbys: ['b'], base: '1-9-0', waitMs: 0, volumes: { data: 'replicated' } };
+  const members = [{ aid: 'b', name: 'attic', liveness: 'up' }];
+  const [open, start] = [vi.fn(async function* () {}), vi.fn()];
+  const platform = {
+    members: { list: () => members, online: () => members },
+    rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
+    streams: { open },
+    clock: { now: () => ({ wall: 0 }) },
+    signal: new AbortController().signal,
+  };
+  const snapshot = async () => own[own.push('2-7-90') - 1];
+  const holder = new Holder({
+    service: 'db',
+    self: 'a',
+    record,
+    entry: { value: record, revision: 1 },
+    parts: { platform },
+    lease: { hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
+    copy: { snapshots: own, lives: [2], load: vi.fn(), snapshot },
+    disk: { run: (work) => work() },
+    fence: { start, unit: 'fence' },
+    ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn() },
+  });
+  return { holder, open, start };
+}
+
+test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
+  const { holder, open, start } = restarted(['2-3-30'], ['2-3-30', '2-5-50']);
+  expect(await holder.attach({})).toBe('comparing its volumes with their copies');
+  await holder.askStandbys();
+  const refusal = { message: 'the holder of db has lost changes that the copy on attic has', next: expect.stringContaining('--to attic --accept-loss') };
+  await expect(holder.attach({})).rejects.toMatchObject(refusal);
+  // Its own new snapshot has a higher number, and must not hide the loss.
+  await expect(holder.replicate()).rejects.toMatchObject(refusal);
+  await expect(holder.attach({})).rejects.toMatchObject(refusal);
+  expect([open.mock.calls, start.mock.calls]).toEqual([[], []]);
+});
+
+test('a holder that is ahead of its standby starts once it has compared, and sends what is new', async () => {
+  const { holder, open } = restarted(['2-3-30', '2-5-50'], ['2-3-30']);
+  await holder.askStandbys();
+  expect(await holder.attach({})).toEqual({ paths: {}, fence: 'fence' });
+  await holder.replicate();
+  expect(open).toHaveBeenCalledOnce();
+});
