@@ -181,23 +181,29 @@ export function optionWords(flag: string, value: string | undefined): readonly s
 export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, alive, dead, running, working, broken, wrong, problem,
   issue, trouble, fail, failure, crash, stuck, happy, online, offline, active, inactive, going, doing, check, overview, summary, info, information, detail, describe, progress, news,
   responding, responsive, unresponsive, reachable, unreachable, available, operational, functioning, functional, normal, stable, unstable, degraded, ready, hung, hanging, frozen, died,
-  broke, shape, condition, situation, rundown, matter, holding up, acting up, playing up, in order, bad, green, inspect, attention, worry, coping, faring`;
+  broke, shape, condition, situation, rundown, matter, holding up, acting up, playing up, in order, bad, green, inspect, attention, worry, coping, faring, respond, dying, unwell,
+        sick, faulty, busted, kaput, healthcheck, health check, fault`;
 
 /** Further words of such a question. */
-export const ABOUT_STATE = `${STATE_WORDS}, not, no, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently`;
+export const ABOUT_STATE = `${STATE_WORDS}, not, no, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently,
+        right, cause, reason, explain, go wrong, went wrong, constantly, all time, always, longer, any longer, in trouble, slow, flaky`;
 
 /** Ways to ask for the latest of something, and for its time. */
-export const LATEST_WORDS = 'last, latest, recent, most recent, most recently, newest, when, how long ago, how long since, how old, time, date, ever';
+export const LATEST_WORDS = `last, latest, recent, most recent, most recently, newest, when, how long ago, how long since, how old, time, date, ever, at what time, what time, what day,
+        which day, last time, previous`;
 
 /** Ways to name the version before the present one. */
 export const EARLIER_WORDS = `previous, last, latest update, latest change, latest deploy, most recent update, most recent change, old, older, earlier, prior, former, good, known good, working, healthy, stable, version, revision, release, one, its,
-  update, upgrade, change, deploy, deployment, rollout, before, from before, it was, how, what`;
+  update, upgrade, change, deploy, deployment, rollout, before, from before, it was, how, what, way, it used to be, it worked, that worked, like, as, was, were, bad, broken,
+        failed, faulty, new, recent, most recent, image, that, this, from, back, state, build, which worked`;
 
 /** Ways to ask for what a program printed. */
-export const LOG_WORDS = 'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging, console, journal, spit out';
+export const LOG_WORDS =
+  'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging, console, journal, spit out, logfile, log file, cat log, printout, diary';
 
 /** Further words of such a question. */
-export const ABOUT_LOGS = 'last, latest, recent, most recent, few, newest, out, written, wrote, write, line, entry, error, warning, file, new, end';
+export const ABOUT_LOGS = `last, latest, recent, most recent, few, newest, out, written, wrote, write, line, entry, error, warning, file, new, end, was, were, recently, lately, raw, full,
+        complete, final, bit, problem, failure, crash, reported, produced, record`;
 
 /**
  * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:

@@ -1,6 +1,7 @@
 /** Sentences about alerts. */
 import { listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
-import { commandFrame, frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { type Answer, commandFrame, frame, type NameType, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
 const ALERT: NameType = {
@@ -9,7 +10,26 @@ const ALERT: NameType = {
   aliases: (rule) => rule.split(/[-_]/),
 };
 const RULE: NameType = { ...ALERT, nouns: 'rule', list: async (api) => (await api.call('alerts.rules', {})).rules.map(({ name }) => name) };
-const ALERTS = 'alert, alarm, notification, alerting';
+const ALERTS = 'alert, alarm, notification, alerting, pager';
+
+const ABOUT_ALERTS = `active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, resolved, history, warning, attention, missed, miss, came in, received, important, serious, urgent, up, state,
+  on, going, unread, unacked, acknowledged, ongoing, live, raise, trigger, about, mean, bad, send, problem, wrong, cause, still on, red, cleared`;
+
+function alertsAnswer(
+  { alerts: all }: OutputOf<Api['alerts.list']>,
+  { node, range }: { readonly node: string | undefined; readonly range: TimeRange | undefined },
+): Answer {
+  const overlaps = (from: number, to: number | null): boolean => range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
+  const alerts = all.filter(
+    ({ nodes, state, startedAt, endedAt }) =>
+      (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
+  );
+  const none = `No alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
+  return {
+    text: alerts.length === 0 ? none : `${alerts.map(({ summary }) => summary).join('. ')}.`,
+    rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
+  };
+}
 
 export const vocabulary: Vocabulary = {
   topic: 'alerts',
@@ -23,23 +43,21 @@ export const vocabulary: Vocabulary = {
         '(what|which) alerts are (firing|active)',
         'is anything (firing|alerting)',
       ],
-      nouns: [`${ALERTS}, firing, fired, paged`],
-      also: 'active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, resolved, history, warning, attention, missed, miss, came in, received, important, serious, urgent, up, state',
+      nouns: [`${ALERTS}, firing, fired, paged, beeping, alarming`],
+      also: ABOUT_ALERTS,
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: ({ range }) => (range === undefined ? {} : { all: true }),
-      answer: ({ alerts: all }, { node, range }) => {
-        const overlaps = (from: number, to: number | null): boolean =>
-          range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
-        const alerts = all.filter(
-          ({ nodes, state, startedAt, endedAt }) =>
-            (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
-        );
-        const none = `No alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
-        return {
-          text: alerts.length === 0 ? none : `${alerts.map(({ summary }) => summary).join('. ')}.`,
-          rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
-        };
-      },
+      answer: alertsAnswer,
+    }),
+    frame({
+      method: 'alerts.list',
+      commands: ['alerts'],
+      examples: ['alert history [of {node}] {range}'],
+      nouns: [ALERTS, 'history, past, earlier, old, previous, resolved, cleared, recent, last, latest, was, were, did, =missed, =fired'],
+      also: ABOUT_ALERTS,
+      slots: { node: { type: 'node' }, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: () => ({ all: true }),
+      answer: alertsAnswer,
     }),
     frame({
       method: 'alerts.list',
@@ -60,8 +78,11 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.rules',
       commands: ['alerts rules'],
       examples: ['(list|show [me]) [the] alert rules'],
-      nouns: [ALERTS, 'rule, threshold, receiver, configured, set up, defined'],
-      also: 'active, effect, go, sent',
+      nouns: [
+        ALERTS,
+        'rule, threshold, receiver, configured, set up, defined, will, where, recipient, who gets, who receives, channel, destination, condition, setting, config',
+      ],
+      also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned',
       input: () => ({}),
       answer: ({ rules, receivers }) => ({
         text: `${listing(
@@ -79,8 +100,8 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.acknowledge',
       commands: ['alerts acknowledge'],
       examples: ['acknowledge the alert {alert}'],
-      verbs: 'acknowledge, ack',
-      also: 'that, this, about',
+      verbs: 'acknowledge, ack, confirm, dismiss, mark',
+      also: 'that, this, about, as seen, as read, as acknowledged, one',
       slots: { alert: { type: ALERT, isRequired: true, after: 'alert' } },
       input: ({ alert }) => ({ alert }),
       answer: ({ summary }) => ({ text: `Acknowledged: ${summary}.` }),
@@ -89,9 +110,10 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.silence',
       commands: ['alerts silence'],
       examples: ['silence [{rule}] alerts [on {node}] for {time}'],
-      verbs: 'silence, mute, snooze, pause, suppress, quiet, hush, stop, turn off, disable, hold',
-      nouns: [ALERTS],
-      also: 'me, all, from, about, next, all nodes',
+      verbs:
+        'silence, mute, snooze, pause, suppress, quiet, hush, stop, turn off, disable, hold, shut up, shush, quieten, switch off, ignore, hold back, shut off',
+      nouns: [`${ALERTS}, bugging, nagging, pinging, emails`],
+      also: 'me, all, from, about, next, all nodes, annoying, those, these, every, any, sending, coming, everywhere, temporarily',
       slots: { rule: { type: RULE }, node: { type: 'node' }, time: { type: 'duration', fallback: '1 hour' } },
       input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
       answer: ({ node, rule }, { time }) => ({ text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.` }),
@@ -99,8 +121,19 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'alerts.silence',
       commands: ['alerts silence'],
+      examples: ['silence everything for {time}'],
+      verbs: 'silence, mute, snooze, hush',
+      nouns: ['everything, all'],
+      also: 'next',
+      slots: { time: { type: 'duration', isRequired: true } },
+      input: ({ time }) => ({ forMs: time }),
+      answer: (_, { time }) => ({ text: `All alerts on all nodes are silenced for ${formatDuration(time)}.` }),
+    }),
+    frame({
+      method: 'alerts.silence',
+      commands: ['alerts silence'],
       examples: ['silence {node} for {time}'],
-      verbs: 'silence, mute, snooze',
+      verbs: 'silence, mute, snooze, hush, shush',
       also: 'next',
       slots: { node: { type: 'node', isRequired: true }, time: { type: 'duration', isRequired: true } },
       input: ({ node, time }) => ({ node, forMs: time }),
@@ -108,11 +141,21 @@ export const vocabulary: Vocabulary = {
     }),
 
     frame({
+      method: 'alerts.silence',
+      commands: ['alerts silence'],
+      examples: ['silence the rule {rule} [on {node}] for {time}'],
+      verbs: 'silence, mute, snooze',
+      also: 'next',
+      slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' }, time: { type: 'duration', isRequired: true } },
+      input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
+      answer: (_, { rule, node, time }) => ({ text: `${rule} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.` }),
+    }),
+    frame({
       method: 'alerts.notify',
       commands: ['alerts test'],
       examples: ['send a test alert'],
-      verbs: 'send, fire, trigger, raise',
-      nouns: ['test', ALERTS],
+      verbs: 'send, fire, trigger, raise, do, make, create, generate, push',
+      nouns: ['test, trial, dummy, sample', ALERTS],
       also: 'me, message',
       input: () => ({ source: 'test', summary: 'This is a test notification.' }),
       answer: ({ receivers }) => ({

@@ -2,7 +2,17 @@
 import type { ServiceView } from '#agent/features/services/contract.ts';
 import { listing, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
-import { ABOUT_LOGS, ABOUT_STATE, type Answer, commandFrame, frame, LOG_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  ABOUT_LOGS,
+  ABOUT_STATE,
+  type Answer,
+  commandFrame,
+  frame,
+  LOG_WORDS,
+  type NameType,
+  STATE_WORDS,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 
 const APPS = 'app, application, stack, compose app, compose stack, compose project, docker app';
 
@@ -39,6 +49,12 @@ function overview(all: readonly ServiceView[], { node }: { readonly node: string
   };
 }
 
+function containersAnswer([found]: readonly ServiceView[], { app }: { readonly app: string }): Answer {
+  const rows = (found?.replicas ?? []).flatMap(({ node, containers = [] }) => containers.map(({ name, state }) => ({ container: name, node, state })));
+  const states = listOf(rows.map(({ container, node, state }) => `${container} is ${state} on ${node}`));
+  return { text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`, rows };
+}
+
 export const vocabulary: Vocabulary = {
   topic: 'apps',
   frames: [
@@ -51,7 +67,8 @@ export const vocabulary: Vocabulary = {
         'are [all] [the|my] apps (running|healthy|okay)',
       ],
       nouns: [`${APPS}, container, docker container, docker ps, compose ps`],
-      also: `${ABOUT_STATE}, deployed, installed, hosted, self-hosted, set up, docker, podman, compose, restarting, exited`,
+      also: `${ABOUT_STATE}, deployed, installed, hosted, self-hosted, set up, docker, podman, compose, restarting, exited, run, host, live, located, use, installed apps,
+        available`,
       precedes: true,
       slots: { node: { type: 'node' } },
       input: () => ({}),
@@ -62,14 +79,20 @@ export const vocabulary: Vocabulary = {
       commands: ['app list'],
       examples: ['list the containers of {app}'],
       nouns: ['container'],
-      also: `${ABOUT_STATE}, make up, part of`,
+      also: `${ABOUT_STATE}, make up, part of, run, inside, consist`,
       slots: { app, container: { type: CONTAINER } },
       input: ({ app }) => ({ name: app }),
-      answer: ([found], { app }) => {
-        const rows = (found?.replicas ?? []).flatMap(({ node, containers = [] }) => containers.map(({ name, state }) => ({ container: name, node, state })));
-        const states = listOf(rows.map(({ container, node, state }) => `${container} is ${state} on ${node}`));
-        return { text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`, rows };
-      },
+      answer: containersAnswer,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['app list'],
+      examples: ['status of the container {container} of {app}'],
+      nouns: [STATE_WORDS],
+      also: ABOUT_STATE,
+      slots: { app, container },
+      input: ({ app }) => ({ name: app }),
+      answer: containersAnswer,
     }),
     frame({
       method: 'services.logs',
@@ -105,7 +128,7 @@ export const vocabulary: Vocabulary = {
       commands: ['app update'],
       examples: ['update the app {app}'],
       verbs: 'update, upgrade, refresh',
-      also: 'latest, newest, new, newer, version, image, its, container',
+      also: 'latest, newest, new, newer, version, image, its, container, most recent, release, current, pull, images',
       slots: { app },
       command: ({ app }) => ['app', 'update', app],
     }),
@@ -113,7 +136,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['app update'],
       examples: ['pull the latest images of {app}'],
-      verbs: 'pull, get, fetch, deploy, install',
+      verbs: 'pull, get, fetch, deploy, install, switch to, move to',
       nouns: ['latest, newest, new, newer'],
       also: 'version, image, its',
       slots: { app },
@@ -123,12 +146,22 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['app up'],
       examples: ['deploy {file}'],
-      verbs: 'deploy, bring up, start, launch, compose up, spin up',
-      also: `${APPS}, from, compose file`,
+      verbs: 'deploy, bring up, start, launch, compose up, spin up, install, run, apply, set up, app up',
+      also: `${APPS}, from, compose file, using, with, new, this, file`,
       slots: {
         file: { type: { nouns: 'compose file', list: () => Promise.resolve([]), unlisted: /^[^-].*compose.*\.ya?ml$|^compose.*\.ya?ml$/ }, isRequired: true },
       },
       command: ({ file }) => ['app', 'up', file],
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['app list'],
+      examples: ['is {app} up to date'],
+      nouns: ['up to date, up-to-date, out of date, outdated, newer version, new version, latest version'],
+      also: 'available, running',
+      slots: { app },
+      input: ({ app }) => ({ name: app }),
+      answer: (_, { app }) => ({ text: `Whether ${app} has newer images is unknown until they are pulled; \`robonet app update ${app}\` does that.` }),
     }),
   ],
 };

@@ -12,7 +12,8 @@ const MODEL: NameType = {
 };
 
 const ASK = 'ask, prompt, tell';
-const TASK = /^(to )?(explain|write|summari[sz]e|translate|describe|tell|answer|suggest|draft|compose|generate|come up with)\b/i;
+const TASK =
+  /^(to )?(what|why|how|who|explain|give|calculate|list|name|write|summari[sz]e|translate|describe|tell|answer|suggest|draft|compose|generate|come up with)\b/i;
 const prompt = { type: 'text', isRequired: true } as const;
 
 function modelsAnswer({ strikers, unreachable }: StrikerList, asked: { readonly node?: string | undefined; readonly model?: string }): Answer {
@@ -32,8 +33,9 @@ export const vocabulary: Vocabulary = {
       method: 'forge.list',
       commands: ['forge list'],
       examples: ['(list|show [me]) [the] language models [on {node}]', '(what|which) [language] models (are available|do i have)'],
-      nouns: [`${MODELS}, ai, inference server`],
-      also: `${ABOUT_STATE}, loaded, installed, use, i use, serve, served, serving, local, locally, ai, ask, server, hosted, downloaded, offer, chat, talk, large, backend, endpoint, set up`,
+      nouns: [`${MODELS}, ai, inference server, chatgpt, gpt, artificial intelligence, ai assistant`],
+      also: `${ABOUT_STATE}, loaded, installed, use, i use, serve, served, serving, local, locally, ai, ask, server, hosted, downloaded, offer, chat, talk, large, backend, endpoint, set up,
+        run, we use, we ask, chat with, talk to, answer, question, possible, gpu, pulled, supported, support`,
       slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: modelsAnswer,
@@ -76,7 +78,8 @@ export const vocabulary: Vocabulary = {
       commands: ['forge usage'],
       examples: ['[show] [the] token usage [{range}]', 'how many tokens (did (i|we) use|have (i|we) used) [{range}]'],
       nouns: [`token, ${MODELS}, ai`, 'token, usage, used, using, spent, consumed, consumption, energy, requests, prompts, queries, stats, statistics'],
-      also: 'use, most, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily',
+      also: `use, most, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily, far, cost, eat, eaten, who, person, people, been,
+        asked, biggest, top, amount, daily`,
       precedes: true,
       slots: { range: { type: 'range' } },
       input: ({ range }, now) => (range === undefined ? {} : { days: Math.min(400, Math.max(1, Math.ceil((now - range.from) / DAY))) }),

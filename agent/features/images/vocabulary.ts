@@ -13,7 +13,8 @@ export const vocabulary: Vocabulary = {
       commands: ['image list'],
       examples: ['(list|show [me]) the [container] images'],
       nouns: ['image'],
-      also: 'container, docker, podman, stored, pulled, cached, available, use, used, using, unused, size, big, space, take up, downloaded, local, oci, not',
+      also: `container, docker, podman, stored, pulled, cached, available, use, used, using, unused, size, big, space, take up, downloaded, local, oci, not, disk, room, old,
+        taking up, ready, present`,
       input: () => ({}),
       answer: (images) => ({
         text: listing(
@@ -35,18 +36,18 @@ export const vocabulary: Vocabulary = {
       method: 'images.prune',
       commands: ['image prune'],
       examples: ['prune the unused images'],
-      verbs: 'prune, clean up, cleanup, clean, clean out, tidy up',
+      verbs: 'prune, clean up, cleanup, clean, clean out, tidy up, free up, free, reclaim, gc, garbage collect, docker prune',
       nouns: ['image'],
-      also: 'unused, old, dangling, stale, unneeded, container, docker, podman, all',
+      also: 'unused, old, dangling, stale, unneeded, container, docker, podman, all, space, disk space, from, by, leftover, used by',
       command: () => ['image', 'prune'],
     }),
     commandFrame({
       method: 'images.prune',
       commands: ['image prune'],
       examples: ['remove the unused images'],
-      verbs: 'remove, delete, purge, clear, clear out, get rid of',
-      nouns: ['image', 'unused, old, dangling, stale, unneeded'],
-      also: 'container, docker, podman, all',
+      verbs: 'remove, delete, purge, clear, clear out, get rid of, throw away, throw out, drop',
+      nouns: ['image', 'unused, old, dangling, stale, unneeded, leftover, not used, no longer used, nobody uses'],
+      also: 'container, docker, podman, all, that are, which are, anymore',
       command: () => ['image', 'prune'],
     }),
     commandFrame({

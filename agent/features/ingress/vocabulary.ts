@@ -10,7 +10,9 @@ const HOST: NameType = {
   unlisted: /^[a-z0-9][a-z0-9-]*\.(local|internal)$/,
 };
 const host = { type: HOST, isRequired: true } as const;
-const ABOUT_NAMES = `${ABOUT_STATE}, name, service, app, address, lan, network, answer, serve, served, use, using, registered, set up, configured, hold, owns, point, resolve, route, go, reach, under, stuff, thing`;
+const ABOUT_NAMES = `${ABOUT_STATE}, name, service, app, address, lan, network, answer, serve, served, use, using, registered, set up, configured, hold, owns, point, resolve, route, go, reach, under, stuff, thing,
+        site, website, web site, page, available, host, browser, type, exist, assigned, given, advertised, announced, reachable, home, local, load, loading, open, will,
+        resolving, current, ip, owner, active`;
 
 function stateOf({ name, links, node, problems }: NameView): string {
   const state = node === null ? 'no node answers for it' : `${node} answers for it`;
@@ -39,7 +41,8 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `published, url, domain, domain name, dns name, dns record, dns entry, local name, .local name, .local, local address, .local address, mdns name, mdns, web address, service address,
           service name, app address, addresses of services, addresses of apps, links to services, links to apps, floating ip, floating address, virtual ip, vip, ingress, proxy,
-          reverse proxy, =routes, endpoint, which names, what names, list names, show names`,
+          reverse proxy, =routes, endpoint, which names, what names, list names, show names, name list, =websites, =web sites, =web pages, dns, local addresses, friendly names,
+        host names for services, shared ip, cluster ip, shared address, hostnames in use, hostnames are in use`,
       ],
       also: ABOUT_NAMES,
       input: () => ({}),
@@ -59,8 +62,10 @@ export const vocabulary: Vocabulary = {
       method: 'ingress.list',
       commands: ['name list'],
       examples: ['status of the name {host}'],
-      nouns: [`${STATE_WORDS}, point, resolve, behind, answer, serve, lead, go, who, which, where, what, reach, loading`],
-      also: `${ABOUT_NAMES}, ip, open`,
+      nouns: [
+        `${STATE_WORDS}, point, resolve, behind, answer, serve, lead, go, who, which, where, what, reach, loading, open, load, find, not, about, hold, owns, has`,
+      ],
+      also: `${ABOUT_NAMES}, ip, open, browser, phone, work, can not, connect, access`,
       slots: { host },
       input: () => ({}),
       answer: (names, { host }) => {
@@ -74,7 +79,7 @@ export const vocabulary: Vocabulary = {
       method: 'ingress.remove',
       commands: ['name remove'],
       examples: ['remove the name {host}'],
-      verbs: 'remove, delete, drop, unpublish',
+      verbs: 'remove, delete, drop, unpublish, take down, withdraw, get rid of, unregister, stop publishing, stop serving, rm',
       slots: { host },
       input: ({ host }) => ({ name: host.replace(/\..*/, '') }),
       answer: (_, { host }) => ({ text: `${host} is removed.` }),

@@ -241,7 +241,10 @@ const running: Rule = (tokens) =>
     const asksWhat = token.before.includes('what')
       ? !has(earlier, 'topic')
       : earlier[0]?.before.includes('what') === true && earlier.every(({ kind }) => kind === 'name');
-    const isHeading = at === 0 && /^run(s|ning)$/.test(token.text) && next?.before.includes('on') === true;
+    const isHeading =
+      (at === 0 || (at === 1 && /^(anything|something)$/.test(tokens[0]?.text ?? ''))) &&
+      /^run(s|ning)$/.test(token.text) &&
+      next?.before.includes('on') === true;
     if ((asksWhat || isHeading) && token.text !== 'working' && !has(tokens.slice(at + 1, at + 2), 'condition', 'superlative', 'level', 'compare'))
       return [retag(token, { kind: 'topic', question: 'processes' })];
     if (has(tokens, 'topic', 'condition', 'superlative', 'compare', 'level', 'need')) return [];
@@ -335,6 +338,8 @@ const tense: Rule = (tokens) =>
         (token.text === 'latest' && !isAbout(tokens, 'inventory', 'processes')) ||
         (!token.text.endsWith('hour') && (isUptime || isAbout(tokens, 'security', 'health', 'services'))),
     };
+    // "In the past 48 hours" is no comparison.
+    if (token.text === 'past' && token.before.some((word) => /^(the|in|for|this)$/.test(word))) return [retag(token, { kind: 'unsupported' })];
     if (/^times?$/.test(token.text) && (isUptime || isAbout(tokens, 'ping')) && !has(tokens, 'count')) return [];
     if (!Object.hasOwn(isUnderstood, token.kind)) return [token];
     return isUnderstood[token.kind as keyof typeof isUnderstood] ? [] : [retag(token, { kind: 'unsupported' })]; // checked above

@@ -73,6 +73,7 @@ interface Search extends FillOptions, Candidate {
 const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2, unlisted: 1 } as const;
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
+const ASKS_WHETHER = /^(me|us|see|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
 const nounIndexes = new WeakMap<readonly CompiledFrame[], ReadonlyMap<string, readonly (readonly [string, ReadonlySet<string>])[]>>();
 const indexes = new WeakMap<readonly string[], ReadonlyMap<string, readonly string[]>>();
 
@@ -204,9 +205,25 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
           fill: { slot, typed: gram.typed, ...found },
         });
     }
-    if (!isChange && (isOwn || fillers.has(key) || slots.some(({ markers }) => markers.has(key)))) moves.push({ next, score: 0, bits: 0 });
+    const isSkippable = isOwn || slots.some(({ markers }) => markers.has(key)) || (fillers.has(key) && !isMeant(gram, at, search));
+    if (!isChange && isSkippable && !negatesValue(gram, said)) moves.push({ next, score: 0, bits: 0 });
   }
   return moves;
+}
+
+/** Whether a function word asks for something that this frame does not give: the past, the future, a condition or who did it. */
+function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): boolean {
+  const [before, after] = [said.grams[at - 1]?.[0]?.text, said.grams[next]?.[0]?.text ?? ''];
+  if (/^(was|were)$/.test(text)) return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
+  if (/^(if|whether)$/.test(text)) return before !== undefined && !ASKS_WHETHER.test(before) && !/^(it|they)$/.test(after);
+  if (text === 'who') return /[^e]ed$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
+  return text === 'will';
+}
+
+/** A yes-or-no answer covers "is web not running?", but no answer covers "apps not on nas". */
+function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
+  const after = grams[next]?.[0]?.text ?? '';
+  return /^(not|no|without)$/.test(text) && (lexicon.isName(after) || /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after));
 }
 
 /** A phrase counts for more than a name and a noun, so "the last backup" is not the workflow "backup". */
@@ -262,7 +279,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
       return { values: [typed], typed, next: grams.length, score: SCORES.unlisted + 1 / (at + 2) };
     }
     case 'word': {
-      if (length > 1 || !isMarked()) return undefined;
+      // In "under the name home", "name" belongs to the marker.
+      if (length > 1 || !isMarked() || (next < grams.length && markers.has(grams[at - 1]?.[1]?.key ?? ''))) return undefined;
       const quoted = /^["'“](.+?)["'”](?!\w)/.exec(sentence.slice(gram.start - 1))?.[1];
       if (quoted === undefined) return isFree || /^(on|one)$/.test(text) ? wordAt(gram, at, said) : undefined;
       const end = grams.findIndex(([one]) => (one?.start ?? 0) > gram.start + quoted.length);

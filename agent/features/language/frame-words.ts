@@ -33,14 +33,17 @@ const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with
   pretty, even, own, called, seem, appear, wonder, wondering, curious, idea, remember, able, will, into, within, inside, among, regarding, anymore, these days, nowadays, presently, in total, altogether,
   number of, count, brief, short, full list, complete list, print out, dump, enumerate, browse, review, find out, figure out, go through, rundown, overview, summary, breakdown, info, information, detail,
   thing, stuff, itself, themselves, belong, come up, came up, show up, showed up, pop up, popped up, properly, correctly, successfully, identify, examine, think, sure, help me, interested in, aware of,
-  roughly, approximately, general, basic, detailed, simple, actual, exact, around, through, look like, looking like, sitting, by any chance, happen to, supposed to, meant to, kind of, sort of, such, myself`;
+  roughly, approximately, general, basic, detailed, simple, actual, exact, around, through, look like, looking like, sitting, by any chance, happen to, supposed to, meant to, kind of, sort of, such, myself,
+        inform, lookup, obtain, explain, present, at this moment, at this time, right this minute, as of now, in general, by now, possibly, basically, anyway, at home, in house,
+        at least one, ours, mine, setup, existing, there exist, want to know, like to know, love, wish, hoping, need to know, double check, peek, glance, somewhere, someplace,
+        whichever, whatever, what machine, what node`;
 const ORDER_FILLERS = 'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap';
 
 export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
 
 /** The same for "fails", "failed" and "failing". */
 export function stemOf(word: string): string {
-  if (word.length <= 3 || /^(news|goes|does|used|using)$/.test(word)) return word;
+  if (word.length <= 3 || /^(news|goes|does|used|using|backed)$/.test(word)) return word;
   const singular = word.replace(/ie[sd]$/, 'y').replace(/(?<![sui])s$/, '');
   if (singular.length <= 3) return singular;
   return singular

@@ -21,7 +21,7 @@ const MISSING: Readonly<Record<string, string>> = {
   range: 'when?',
   moment: 'to which time?',
 };
-const PROHIBITION = /^(do not|never|no need|not |no more|(i|we) (do|did) not|what (if|would|happens if|will happen if) )/;
+const PROHIBITION = /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) )/;
 /** Verbs of orders that can also ask for something. */
 const ALSO_ASKS = /^(open|search|scan|inspect|verify|validate|go|use|hold)$/;
 /** A sentence is matched several times, with more names each time, and always against the same frames. */
@@ -29,6 +29,8 @@ const prepared = new WeakMap<Said, { readonly candidates: readonly Candidate[]; 
 /** Nouns of questions that are also verbs of change. */
 const OTHER_VERBS =
   /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence)$/;
+/** An order that fits almost as well as the best reading is asked about. */
+const CLOSE_SCORES = 1;
 const verbSets = new WeakMap<readonly CompiledFrame[], ReadonlySet<string>>();
 
 /** The frames that account for every word, best first. */
@@ -54,6 +56,11 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
     new Set(frames.flatMap((frame) => [...frame.verbs]).filter((verb) => !FILLER_KEYS.question.has(keyOf(verb)) && !ALSO_ASKS.test(verb)));
   verbSets.set(frames, verbs);
   const words = grams.map(([first]) => first?.text ?? '');
+  // "Snapshot wiki": a word that nobody declares is a name.
+  const isUndeclared = (word: string | undefined): boolean =>
+    word !== undefined &&
+    lexicon.get(word) === undefined &&
+    !frames.some(({ nouns, also }) => also.has(stemOf(word)) || nouns.some((list) => list.has(stemOf(word))));
   return grams.flatMap((here, at) => {
     const [word = '', before] = [words[at], words.slice(0, at).join(' ')];
     const tag = lexicon.get(word);
@@ -65,8 +72,10 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
     if (/^log(ged|ging)?$/.test(word) && /^(in|on|out)$/.test(words[at + 1] ?? '') && /^(who|is|anyone|anybody|someone)$/.test(words[at - 1] ?? ''))
       return [{ at, next: at + 1 }];
     // "Quarantine the laptop" is an order, although no frame has that verb.
-    const hasObject = /^(the|my|our|a|an)$/.test(utterance.words[1]?.text ?? '') || lexicon.isName(words[1] ?? '');
-    const isImperative = at === 0 && hasObject && OTHER_VERBS.test(word);
+    const hasObject = (): boolean => /^(the|my|our|a|an)$/.test(utterance.words[1]?.text ?? '') || lexicon.isName(words[1] ?? '') || isUndeclared(words[1]);
+    const isImperative = at === 0 && OTHER_VERBS.test(word) && hasObject();
+    if (/\b(should|must)( not| never)? be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
+    if (at === 1 && /^(app|service) down \S/.test(words.join(' '))) return [{ at, next: at + 1 }];
     const next =
       here.findLast(({ text }) => verbs.has(text))?.next ?? (isReport || isImperative || (tag?.kind === 'change' && tag.word === word) ? at + 1 : undefined);
     if (next === undefined) return [];
@@ -77,9 +86,19 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
           here[0]?.followsComma === true ||
           /^(it|them)$/.test(words[next] ?? '') ||
           /\b(would|should|might|must)\b/.test(before) ||
-          (/\b(i|we|you|to|not|never|and|then)$/.test(before) && !/\b(did|does|why|when|failed|due|safe)\b/.test(before));
+          (/\b(i|we|you|to|not|never|and|then|needs?|wants?|can|could)$/.test(before) && !/\b(did|does|why|when|failed|due|safe|have (i|we))\b/.test(before)) ||
+          isBareVerb(word, before, words[next]);
     return isVerb ? [{ at, next }] : [];
   });
+}
+
+/** "Service restart web" has no word that could make it a question. */
+function isBareVerb(word: string, before: string, after = ''): boolean {
+  return (
+    /^(restart|reboot|stop|kill|rollback|retry|cancel|delete|remove)$/.test(word) &&
+    !/\b(did|does|do|will|why|when|what|which|who|how|is|was|has|any|last|latest|since|after|before|of|show)\b/.test(before) &&
+    !/^(count|history|status|logs?|loop|times?|policy)$/.test(after)
+  );
 }
 
 /** The name types that could decide the sentence, and are not loaded. */
@@ -100,17 +119,23 @@ export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guesse
   ];
 }
 
-/** Whether the frame knows better than a query of the machines: it has a name of this mesh, a time range or a noun that the query skips, or says so. */
+/** Whether the frame knows better than a query of the machines: it has a name of this mesh, a time range, a phrase of its own or a noun that the query skips, or says so. */
 export function isSpecific({ compiled, fills }: Match, { grams, keys, lexicon }: Said, names: Names, queryHasTime: boolean): boolean {
   const { precedes } = compiled.frame;
   // "Is nas okay today?"
   const isPresent = keys.has('is') || keys.has('are');
   const isSkipped = ({ key, text }: { key: string; text: string }): boolean =>
     !GENERAL_KEYS.has(key) && compiled.nouns[0]?.has(key) === true && lexicon.get(text)?.kind === 'filler';
+  const isOwnPhrase = ({ key, text }: { key: string; text: string }): boolean =>
+    key.includes(' ') &&
+    compiled.nouns[0]?.has(key) === true &&
+    !key.split(' ').every((word) => FILLER_KEYS.question.has(word)) &&
+    lexicon.get(text) === undefined;
   return (
     precedes === true ||
+    grams.flat().some(isOwnPhrase) ||
     grams.flat().some(isSkipped) ||
-    (precedes !== undefined && (names.get(precedes)?.length ?? 0) > 0 && fills.length === 0) ||
+    (precedes !== undefined && (names.get(precedes)?.length ?? 0) > 0 && fills.every(({ slot }) => slot.type === 'node')) ||
     fills.some(({ slot, isListed, typed }) => isListed === true || (slot.type === 'range' && !queryHasTime && !(isPresent && /^today$/i.test(typed))))
   );
 }
@@ -125,7 +150,11 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
   // Of one feature's questions, the first declared is the most general.
   const meaningOf = ({ compiled, fills }: Match): string => JSON.stringify([compiled.frame.method, compiled.frame.commands, fills.map(({ values }) => values)]);
   const rivals = others.filter(
-    (other) => other.score === best.score && meaningOf(other) !== meaningOf(best) && (isOrder(other) || other.compiled.topic !== best.compiled.topic),
+    (other) =>
+      meaningOf(other) !== meaningOf(best) &&
+      (isOrder(other) || other.compiled.topic !== best.compiled.topic) &&
+      (other.score === best.score ||
+        (best.score - other.score <= CLOSE_SCORES && isOrder(other) && other.compiled.frame.method !== best.compiled.frame.method)),
   );
   if (rivals.length > 0) offer('this can mean several things.', said, ...[best, ...rivals].map(({ compiled, fills }) => wordingOf(compiled, fills)));
   const { compiled, fills } = best;

@@ -7,16 +7,17 @@ import { membersOf } from '#agent/platform/peers/selection.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
-import { type CompiledFrame, compileFrame, isNameType } from './frame-words.ts';
+import { type CompiledFrame, compileFrame, isNameType, type Names } from './frame-words.ts';
 import { typesNeeded } from './frames.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
-import { analyse, type Declared, mayHideName, readSentence } from './read-sentence.ts';
-import type { Reading, Rejection } from './reading.ts';
-import { withoutRemark } from './remark.ts';
+import { paraphrase } from './paraphrase.ts';
+import { analyse, type Declared, mayHideName, readSentence, respellings } from './read-sentence.ts';
+import { changesSomething, type Reading, type Rejection } from './reading.ts';
+import { mayHaveRemark, requestsIn } from './remark.ts';
 
 export interface Mesh {
   readonly status: StatusAnswer;
@@ -48,10 +49,16 @@ export async function interpret(
   previous?: string,
 ): Promise<Reading> {
   const reading = await readWithNames(sentence, mesh, features, api, previous);
-  const request = reading.kind === 'graph' || sentence.length > LIMITS.correctedCharactersMax ? undefined : withoutRemark(sentence);
-  if (request === undefined) return reading;
-  const plain = await readWithNames(request, mesh, features, api, undefined);
-  return plain.kind === 'graph' ? { ...plain, sentence: request } : reading;
+  if (reading.kind === 'graph' || sentence.length > LIMITS.correctedCharactersMax) return reading;
+  const plain = paraphrase(sentence);
+  const { frames } = await loadVocabularies(features);
+  const names = await loadNames(mayHaveRemark(plain ?? sentence) ? nameTypesOf(frames) : [], api, mesh.lexicon);
+  const requests = [...(plain === undefined ? [] : [{ sentence: plain, mayChange: true }]), ...requestsIn(plain ?? sentence, { ...mesh, frames, names })];
+  for (const request of requests) {
+    const plan = await readWithNames(request.sentence, mesh, features, api, undefined);
+    if (plan.kind === 'graph' && (request.mayChange || !changesSomething(plan))) return { ...plan, sentence: plan.sentence ?? request.sentence };
+  }
+  return reading;
 }
 
 /** Asks only for the names that could change the reading. */
@@ -72,11 +79,23 @@ async function readWithNames(
   const earlier = correctionIn(sentence, previous)?.earlier;
   const before = earlier === undefined ? undefined : analyse(earlier, lexicon, now).said;
   if (before !== undefined) for (const type of typesNeeded(before, frames, true)) types.add(type);
-  const [names, intents] = await Promise.all([
+  const [needed, intents] = await Promise.all([
     loadNames([...types], api, lexicon),
     Promise.all(unloaded.map(async (intent) => (mayHaveName && needsLists(intent, said.utterance, sentence, lexicon) ? withLists(intent, api) : intent))),
   ]);
-  const reading = readSentence(sentence, lexicon, { frames, intents, names, now, analysis }, previous);
+  const read = (names: Names): Reading => readSentence(sentence, lexicon, { frames, intents, names, now, analysis }, previous);
+  const first = read(needed);
+  if (first.kind === 'graph' && first.corrections === undefined) return first;
+  // In "stauts of web", the typo hides which names are needed.
+  const respelt = respellings(sentence, lexicon, { frames, intents, names: needed, now }).map((text) => analyse(text, lexicon, now));
+  const hidden = respelt.flatMap((one) => (one.said === undefined ? [] : typesNeeded(one.said, frames, one.own.kind !== 'graph')));
+  const further = await loadNames(
+    [...new Set(hidden)].filter((type) => !types.has(type)),
+    api,
+    lexicon,
+  );
+  const names = new Map([...needed, ...further]);
+  const reading = further.size === 0 ? first : read(names);
   return reading.kind === 'graph' ? reading : { ...reading, command: nearestCommand(said, frames, names, commandsOf(features)) };
 }
 

@@ -18,10 +18,12 @@ import { applyEdits, ask, changesSomething, type Edit, ParseError, planId, type 
 import { type Dictionary, suggest, type Suggestion } from './spelling.ts';
 import { literalsOf } from './template.ts';
 import { RANGE_WORDS } from './time-range.ts';
-import { NUMBER_WORDS, tokenize, type Word } from './tokenize.ts';
+import { NUMBER_WORDS, textOf, tokenize, type Word } from './tokenize.ts';
 
 const frameWords = new WeakMap<readonly CompiledFrame[], { readonly words: ReadonlySet<string>; readonly stems: ReadonlySet<string> }>();
 const dictionaries = new WeakMap<Verbs, ReadonlySet<string>>();
+
+const DEFINITION = /^what (is an? \S+|does \S+ mean)$/;
 
 interface Typo extends Suggestion {
   readonly word: Word;
@@ -52,6 +54,11 @@ export function readSentence(sentence: string, lexicon: Lexicon, declared = NOTH
   if (exact.isNotAnOrder === true) return withChoices(exact, sentence, [], parse);
   const { unknown, typos } = spellingOf(sentence, lexicon, declared);
   return corrected(sentence, typos, parse) ?? withChoices(declared.frames.length === 0 ? exact : blaming(exact, unknown), sentence, typos, parse);
+}
+
+/** The sentence with one likely typo corrected, for each such typo. */
+export function respellings(sentence: string, lexicon: Lexicon, declared: Declared): readonly string[] {
+  return spellingOf(sentence, lexicon, declared).typos.flatMap(({ word, likely }) => likely.map((text) => applyEdits(sentence, [{ ...word, text }])));
 }
 
 /** A word that only the features know, such as the name of a service, is not why the sentence failed. */
@@ -147,6 +154,7 @@ export function analyse(sentence: string, lexicon: Lexicon, now: number): Analys
   let said: Said | undefined;
   const own = attempt(sentence, (): PlanReading => {
     const utterance = removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
+    if (DEFINITION.test(textOf(utterance.words))) throw new ParseError('unknown', 'sentences do not explain terms. `robonet help` lists the commands');
     said = saidOf(sentence, utterance, lexicon, now);
     return { kind: 'graph', graph: checked(parseSentence(utterance, lexicon), lexicon) };
   });
@@ -234,7 +242,8 @@ function spellingOf(
 
 function wordsOfFrames(frames: readonly CompiledFrame[]): { readonly words: ReadonlySet<string>; readonly stems: ReadonlySet<string> } {
   const words = frames.flatMap(({ frame }) => wordsOfFrame(frame));
-  return { words: new Set(words), stems: new Set(words.map(stemOf)) };
+  const plurals = frames.flatMap(({ frame }) => frame.examples.join(' ').match(/\b[a-z]{4,}s\b/g) ?? []);
+  return { words: new Set([...words, ...plurals]), stems: new Set(words.map(stemOf)) };
 }
 
 function dictionaryOf(lexicon: Lexicon): ReadonlySet<string> {

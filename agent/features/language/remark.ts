@@ -1,32 +1,102 @@
-/** Removes the reason that people give with a request: "mqtt is stuck, restart it" is "restart mqtt". Pure. */
+/** Joins a request with the remark that comes with it: "mqtt is stuck, restart it" is "restart mqtt". Pure. */
+import type { Said } from './fill-frame.ts';
+import { type CompiledFrame, isNameType, type Names, stemOf } from './frame-words.ts';
+import { rangeOf } from './time-range.ts';
 
-const SEPARATOR = /(?:[,;.!]| [-–—]+)(?: so| because)? +| (?:so|because) /;
+const SEPARATOR = /(?:[,;.!?]| [-–—]+)(?: so| because)? +| (?:so|because) /g;
 const COMPLAINT =
-  /\b(?:stuck|hung|hanging|frozen|broken|broke|dead|down|slow|sluggish|crashed|crashing|failed|failing|misbehaving|(?:acting|playing) up|unresponsive|unhealthy|flaky|buggy|stolen|gone|missing|(?:not|isn'?t|stopped) (?:responding|working|answering)|(?:by|accidentally|mistakenly) (?:accident|mistake|deleted|overwrote))\b/gi;
+  /\b(?:stuck|hung|hangs|hanging|frozen|froze|broken|broke|dead|died|down|slow|sluggish|crashed|crashes|crashing|failed|fails|failing|misbehaving|(?:acting|playing) up|unresponsive|unhealthy|flaky|buggy|weird|strange|stolen|power cut|blackout|gone|missing|noisy|annoying|(?:not|\w+n'?t|stopped|cannot) (?:respond|work|answer|load|open|reach|start|get to|connect)(?:ing)?|by (?:accident|mistake)|accidentally|mistakenly|deleted|overwrote|messed up)\b/gi;
+const OPENING = /^(?:(?:hi|hello|hey|oops|sorry|ok|okay|help|ugh|hmm|so|well)\b[ ,.!]*)+/i;
+const PERSONAL =
+  /^(?:(?:before|now that) )?(?:it|they|i|we|i'?m|i've|we're|we've|something|things|everything|just (?:got|came)|my \w+ (?:says|said|thinks|told me))\b/i;
+/** A remark with one of these asks, restricts or corrects, and so is a part of the request. */
+const NO_REMARK =
+  /\?|^(?:is|are|was|were|has|have|do|does|did|can|could|what|why|which|who|how|where|shut|take|turn|bring|scale|show|list|check|and|then)\b|\b(?:if|unless|when|until|only|except|but|not|no|never|without|want|need|like|care|meant?|instead|rather|ignore|skip|other|else|rest|should|will|later|tomorrow|fine)\b|n't/i;
 const GLUE =
-  /^(?:the|my|our|it|it'?s|is|was|seems|looks|appears|has|have|been|to|be|like|keeps|again|new|latest|version|of|i|think|a|bit|really|very|totally|completely|deleted|overwrote|just)$/i;
-const SUBJECT_WORDS_MAX = 3;
+  /^(?:the|my|our|it|it'?s|is|are|was|were|seems?|looks?|feels?|appears?|has|have|had|been|to|be|like|keeps?|again|new|latest|last|version|update|upgrade|deploy|of|i|we|think|a|bit|really|very|so|too|totally|completely|just|still|got|gets|went|after|since|acting|being|all|time|now|properly|anymore|full|old|says|said|son|daughter|wife|husband|partner|kids)$/i;
+const PRONOUN = /^(it|its|he|him)(\??)$/i;
+const ASKS_ABOUT_PAST = /\b(?:happened|did|was|were|miss|missed|went)\b/i;
 
-/** Undefined unless one of two parts only says what is wrong with the subject of the other. */
-export function withoutRemark(sentence: string): string | undefined {
-  const [first, second, ...more] = sentence
-    .trim()
-    .replaceAll('’', "'")
-    .replace(/[.!]+$/, '')
-    .split(SEPARATOR);
-  if (first === undefined || second === undefined || more.length > 0) return undefined;
-  return requestAfter(first, second) ?? requestAfter(second, first);
+export interface Request {
+  readonly sentence: string;
+  /** Only a complaint without further words may come with an order. */
+  readonly mayChange: boolean;
 }
 
-function requestAfter(remark: string, request: string): string | undefined {
-  if (remark.search(COMPLAINT) < 0 || /\?|^(is|was|has|have) /i.test(remark)) return undefined;
-  const subject = remark
-    .replaceAll(COMPLAINT, ' ')
-    .split(' ')
-    .filter((word) => word !== '' && !GLUE.test(word));
-  const words = request.split(' ');
-  const pronoun = words.findIndex((word) => /^it\??$/i.test(word));
-  if (subject.length > SUBJECT_WORDS_MAX) return undefined;
-  if (pronoun < 0) return subject.every((word) => words.includes(word)) ? request : undefined;
-  return subject.length === 0 ? undefined : words.with(pronoun, subject.join(' ') + (words[pronoun]?.slice(2) ?? '')).join(' ');
+interface Words extends Pick<Said, 'lexicon' | 'now'> {
+  readonly frames: readonly CompiledFrame[];
+  readonly names: Names;
+}
+
+export function mayHaveRemark(sentence: string): boolean {
+  const parts = sentence.replaceAll('’', "'").replace(OPENING, '').split(SEPARATOR);
+  return parts.length > 1 && parts.some((part) => part.search(COMPLAINT) >= 0 || PERSONAL.test(part));
+}
+
+/** For each way to split the sentence, the request with all that the remark names. */
+export function requestsIn(sentence: string, words: Words): readonly Request[] {
+  const text = sentence
+    .trim()
+    .replaceAll('’', "'")
+    .replace(OPENING, '')
+    .replace(/[.!]+$/, '');
+  return [...text.matchAll(SEPARATOR)].slice(0, 3).flatMap(({ 0: separator, index }) => {
+    const [first, second] = [text.slice(0, index) + (separator.startsWith('?') ? '?' : ''), text.slice(index + separator.length)];
+    return [requestAfter(first, second, words), requestAfter(second, first, words)].filter((request) => request !== undefined);
+  });
+}
+
+function requestAfter(remark: string, request: string, words: Words): Request | undefined {
+  const rest = remark.replaceAll(COMPLAINT, ' ');
+  const [isComplaint, isPersonal] = [rest !== remark, PERSONAL.test(remark)];
+  if (!(isComplaint || isPersonal) || NO_REMARK.test(rest.replace(/\b(seems|looks|feels) like\b/i, '').trim())) return undefined;
+  const { time, others } = splitTime(rest.split(/[\s,]+/).filter(Boolean), words.now);
+  const subject = subjectOf(others, words);
+  const said = request.replace(/\?$/, '').split(' ');
+  const pronoun = said.findIndex((word) => PRONOUN.test(word));
+  const missing = subject.filter((word) => !said.includes(word));
+  const isPlain = others.every((word) => GLUE.test(word) || subjectOf([word], words).length > 0);
+  // Only what people say about themselves may have other words, and only beside a question.
+  if (!isPlain && !isPersonal) return undefined;
+  if (subject.length === 0 && (!isPersonal || pronoun >= 0)) return undefined;
+  const joined = pronoun < 0 || missing.length === 0 ? [...said, ...missing] : said.with(pronoun, missing.join(' '));
+  const sentence = [...joined, ...(ASKS_ABOUT_PAST.test(request) ? time : [])].join(' ') + (request.endsWith('?') ? '?' : '');
+  return { sentence, mayChange: isComplaint && isPlain };
+}
+
+/** Takes out the longest time range. */
+function splitTime(words: readonly string[], now: number): { readonly time: readonly string[]; readonly others: readonly string[] } {
+  for (let length = Math.min(6, words.length); length > 0; length -= 1)
+    for (let at = 0; at + length <= words.length; at += 1) {
+      const time = words.slice(at, at + length);
+      if (
+        rangeOf(
+          time
+            .join(' ')
+            .toLowerCase()
+            .replace(/\bthe /, ''),
+          now,
+        ) !== undefined
+      )
+        return { time, others: words.toSpliced(at, length) };
+    }
+  return { time: [], others: words };
+}
+
+/** The words that name something: a node, a live name, a file, a number, a kind of name, or what a query measures. */
+function subjectOf(words: readonly string[], { lexicon, frames, names }: Words): readonly string[] {
+  const kinds = frames.flatMap(({ slots }) => slots.filter(({ type }) => isNameType(type)).map((slot) => slot.words));
+  return words
+    .map((word) => word.replace(/'s$/, ''))
+    .filter((word) => {
+      const text = word.toLowerCase();
+      const tag = lexicon.get(text);
+      return (
+        /\d|\w[./]\w/.test(text) ||
+        /^(name|ambiguous|service|unsupported|folder)$/.test(tag?.kind ?? '') ||
+        (tag?.kind === 'topic' && tag.question !== 'health') ||
+        kinds.some((nouns) => nouns.has(stemOf(text))) ||
+        [...names.values()].some((list) => list.includes(text))
+      );
+    });
 }

@@ -23,6 +23,22 @@ const SYNONYMS: Readonly<Record<string, string>> = {
     'at weekend': 'weekend',
     'at night': 'last night',
   },
+  ...{
+    'while i was at work': 'last 12 hours',
+    'since i last looked': 'last 30 days',
+    'since i last checked': 'last 30 days',
+    'last time i looked': 'last 30 days',
+  },
+  ...{ 'while we were away': 'last 30 days', 'while we were out': 'last 24 hours', 'while we were on holiday': 'last 30 days', 'while we slept': 'last night' },
+  ...{ 'of week': 'last 7 days', 'of month': 'last 30 days', 'of day': 'today', 'of night': 'last night', 'during day': 'today', 'over week': 'last 7 days' },
+  ...{ 'in morning': 'this morning', 'other day': 'last 7 days', 'these last days': 'last 7 days', 'last days': 'last 7 days', 'recent days': 'last 7 days' },
+  ...{
+    'last hours': 'last 6 hours',
+    'moment ago': 'last 15 minutes',
+    'while ago': 'last 24 hours',
+    'this night': 'last night',
+    'today morning': 'this morning',
+  },
 };
 const DAY_PHRASE = new RegExp(`^(?:last )?(today|this(?= )|yesterday|${WEEKDAYS.join('|')})(?: (morning|afternoon|evening|night))?$`);
 const CLOCK = /^(?:(.+?) )??(?:at about |at around |at |around |about )?(?:(noon|midnight)|(\d\d?)(?::(\d\d)|(?= [ap]m))(?: ([ap]m))?)(?: (?:on )?(.+))?$/;
@@ -30,7 +46,7 @@ const CLOCK = /^(?:(.+?) )??(?:at about |at around |at |around |about )?(?:(noon
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
 const DATE = /^(?:(\d\d?)(?:st|nd|rd|th)? (?:of )?([a-z]{3,9})|([a-z]{3,9}) (\d\d?)(?:st|nd|rd|th)?)$/;
 
-const HAS_TIME = /\d|day|night|morning|noon|evening|week|month|year|hour|min|sec|while|earlier|recently|lately|just now|left/;
+const HAS_TIME = /\d|day|night|morning|noon|evening|week|month|year|hour|min|sec|while|earlier|recently|lately|just now|left|look|check|ago/;
 
 export const RANGE_WORDS: readonly string[] = [...Object.keys(SYNONYMS), 'yesterday since ago past previous during weekend within'].flatMap((text) =>
   text.split(' '),
@@ -49,15 +65,16 @@ export function rangeOf(words: string, now: number): TimeRange | undefined {
   if (!HAS_TIME.test(words)) return undefined;
   const away = /^while i was (?:away|gone|out|asleep) (.+)$/.exec(words)?.[1];
   if (away !== undefined) return rangeOf(away, now);
-  const [, preposition, rest = ''] = /^(?:(in|over|during|for|within|from|on|since|through|throughout) )?(.*)$/.exec(words) ?? [];
+  const [, preposition, rest = ''] = /^(?:(in|over|during|for|within|from|on|since|after|through|throughout) )?(.*)$/.exec(words) ?? [];
   const text = SYNONYMS[words] ?? SYNONYMS[rest] ?? rest;
   const [, last, length = ''] = /^(last |past |previous )?(.+)$/.exec(text) ?? [];
-  const duration = last !== undefined || (/^(over|for|during|within)$/.test(preposition ?? '') && /^\d/.test(length)) ? durationOf(length) : undefined;
+  const duration = last !== undefined || (/^(over|for|during|within|since)$/.test(preposition ?? '') && /^\d/.test(length)) ? durationOf(length) : undefined;
   if (duration !== undefined) return { from: now - duration, to: undefined, text: `in the last ${length.replace(/^(few|several)/, '5')}` };
   const span = spanOf(text, now);
   if (span === undefined || span[0] > now) return undefined;
   const [from, to] = span;
-  if (preposition === 'since') return { from, to: undefined, text: `since ${momentWords(from)}` };
+  if (preposition === 'after' && from !== to) return undefined;
+  if (preposition === 'since' || preposition === 'after') return { from, to: undefined, text: `since ${momentWords(from)}` };
   // A moment stands for the hour around it.
   if (from === to) return { from: from - HOUR / 2, to: to + HOUR / 2, text: `around ${momentWords(from)}` };
   const isNamed = /^(today|yesterday|this |last night)/.test(text);

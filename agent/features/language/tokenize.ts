@@ -41,12 +41,15 @@ const REPLACEMENTS = new Map(
       wat: 'what',
       wats: 'what is',
     },
+    ...{ ls: 'list', svc: 'service', svcs: 'services', wf: 'workflow', cfg: 'config', conf: 'config', vol: 'volume', vols: 'volumes', ctr: 'container' },
+    ...{ nite: 'night', tonite: 'tonight', yday: 'yesterday', wk: 'week', wks: 'weeks', rn: 'now', atm: 'now', ur: 'your', abt: 'about', wut: 'what' },
+    ...{ informations: 'information', datas: 'data', softwares: 'software', whens: 'when is', whys: 'why is', ive: 'i have', gonna: 'going to' },
     ...{ 'a.m': 'am', 'p.m': 'pm', 'w/': 'with', 'w/o': 'without', 'and/or': 'or', vs: 'versus', cant: 'can not', wont: 'will not' },
   }),
 );
 const CONTRACTIONS: readonly (readonly [RegExp, string])[] = [
   [/^(do|does|did|is|are|was|were|has|have|had|should|would|could|must|need)n'?t$/, '$1 not'],
-  [/^(what|who|how|where|that|it|there|which|everything|anything|something|everyone|when)'s$/, '$1 is'],
+  [/^(what|who|how|where|that|it|there|which|everything|anything|something|everyone|when|why)'s$/, '$1 is'],
   [/'s$/, ''],
   [/'re$/, ' are'],
   [/'d$/, ' would'],

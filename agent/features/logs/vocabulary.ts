@@ -11,7 +11,8 @@ const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;
 const LEVELS = { error: 'error, failure, critical, fatal, severe, exception', warning: 'warning, problem, issue, complaint, complain' };
 const NOTABLE = `recent, latest, last, new, unusual, interesting, important, bad, odd, strange, weird, funny, serious, major, noteworthy, of note, summarize, summarise, history, notable, should,
-  went, up, doing, out of ordinary, worth knowing, log, sequence`;
+  went, up, doing, out of ordinary, worth knowing, log, sequence, worth mentioning, of interest, big, significant, special, unexpected, exciting, main, key, highlights, wrong,
+        need to know, ought, must, system, pi, network`;
 const OFFLINE = 'offline, down, unreachable, reboot, restarted, crash, die, died, asleep, sleep';
 const LINES = 'log, logged, logging, message, line, entry';
 
@@ -58,9 +59,10 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [
         `happen, event, timeline, incident, went on, went wrong, gone wrong, go wrong, been going on, was going on, i miss, i missed, recap, catch me up, fill me in, bring me up to speed,
-          what changed, what has changed, anything change, broke, break, history, recent activity, activity log, occur, take place, took place, what is new`,
+          what changed, what has changed, anything change, broke, break, history, recent activity, activity log, occur, take place, took place, what is new, we miss, we missed,
+        has been happening, chronology, highlights, catch up`,
       ],
-      also: NOTABLE,
+      also: `${NOTABLE}, most recent, newest`,
       slots: { nodes, range: day },
       input: timelineInput,
       answer: answerAbout('everything'),
@@ -80,7 +82,8 @@ export const vocabulary: Vocabulary = {
       examples: ['summarize [{nodes}] {range}'],
       nouns: [
         `summary, summarize, summarise, rundown, overview, report, digest, activity, going on, news, change, unusual, interesting, odd, strange, weird, bad, notable, noteworthy, trouble, problem, issue,
-          wrong, fail, hiccup, drama, quiet, ok, okay, fine, all right, alright, stable, smoothly, how did, how has, how have, how was, how were, go well`,
+          wrong, fail, hiccup, drama, quiet, ok, okay, fine, all right, alright, stable, smoothly, how did, how has, how have, how was, how were, go well, funny, unexpected,
+        abnormal`,
       ],
       also: `${NOTABLE}, go, run, thing, stay`,
       slots: { nodes, range: { type: 'range', isRequired: true } },
@@ -99,9 +102,12 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `outage, downtime, go offline, went offline, gone offline, go down, went down, gone down, drop off, drop out, dropped, disconnect, been offline, been down, come back, came back,
     power cut, blackout, lose power, lost power, lose connection, lost connection, disappear, go missing, went missing, last seen, last online, fall off, fell off, fallen off, power failure, power loss, power go out, power went out,
-    lose contact, lost contact, was offline, was down, were offline, were down, flapping, vanish, interruption`,
+    lose contact, lost contact, was offline, was down, were offline, were down, flapping, vanish, interruption, go dark, went dark, cut out, stop responding, stopped responding,
+        became unreachable, power outage, lost network, lose network, go away, went away, leave mesh, left mesh, last see, last heard, lose any nodes, lose node, lost node,
+        lose any machines`,
       ],
-      also: `${LATEST_WORDS}, why, long, often, network, offline, online, up, pi, point, keep, history, wifi, longest, total, much`,
+      also: `${LATEST_WORDS}, why, long, often, network, offline, online, up, pi, point, keep, history, wifi, longest, total, much, briefly, while, at some point, again,
+        many times, duration, start, end, pis, electricity`,
       slots: { nodes, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: answerAbout('outages'),
@@ -119,9 +125,19 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'logs.timeline',
       commands: ['timeline'],
+      examples: ['outages of {nodes} {range}'],
+      nouns: ['was, ever', 'down, offline, unreachable'],
+      also: 'when, why, time, often, last, long',
+      slots: { nodes: { ...nodes, isRequired: true }, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: timelineInput,
+      answer: answerAbout('outages'),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
       examples: ['did [the] {nodes} (crash|restart) [{range}]'],
-      nouns: ['did, has', 'reboot, restarted, crash, shut down, die, died, freeze, turn off'],
-      also: 'when, why, time, often, ever, last, unexpectedly, itself',
+      nouns: ['did, has, was', 'reboot, restarted, crash, shut down, die, died, freeze, turn off'],
+      also: 'when, why, time, often, ever, last, unexpectedly, itself, long, point',
       slots: { nodes: { ...nodes, isRequired: true }, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: answerAbout('outages'),
@@ -131,7 +147,8 @@ export const vocabulary: Vocabulary = {
       commands: ['logs'],
       examples: ['[{level}] logs [of {nodes}] {range}', '[were there] any (errors|warnings) [on [the] {nodes}] {range}'],
       nouns: [`${LINES}, ${LEVELS.error}, warning, complaint, complain`],
-      also: 'agent, system, say, said, throw, threw, only, appear, show up, come up, pop up, occur, happen, level, output, wrote, written, recorded, tail, new, serious, bad',
+      also: `agent, system, say, said, throw, threw, only, appear, show up, come up, pop up, occur, happen, level, output, wrote, written, recorded, tail, new, serious, bad,
+        reported, produced, came, occurred, seen, noticed, worth, important, recent, latest, give, raised, generated`,
       slots: { nodes, level: { type: { choices: LEVELS } }, range: { type: 'range', isRequired: true } },
       input: ({ nodes = [], level, range }) => ({
         from: range.from,
@@ -141,6 +158,17 @@ export const vocabulary: Vocabulary = {
       }),
       answer: (found, { level, range }) =>
         linesAnswer(found, `${level === undefined ? '' : `with ${level.includes('warning') ? 'a warning or ' : ''}an error `}${range.text}`),
+    }),
+    frame({
+      method: 'logs.search',
+      commands: ['logs'],
+      examples: ['agent logs [of {nodes}] {range}'],
+      nouns: ['agent log, mesh log, cluster log, robonet log'],
+      precedes: true,
+      also: 'recent, latest, last, tail, say',
+      slots: { nodes, range: day },
+      input: ({ nodes = [], range }) => ({ from: range.from, to: range.to, nodes }),
+      answer: (found, { range }) => linesAnswer(found, range.text),
     }),
     frame({
       method: 'logs.search',

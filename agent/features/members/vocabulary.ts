@@ -2,7 +2,7 @@
 import { counted, listOf, momentWords } from '#agent/platform/answers.ts';
 import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
-const MACHINE = 'node, machine, pi, raspberry pi, board, computer, member, device';
+const MACHINE = 'node, machine, pi, raspberry pi, board, computer, member, device, raspberry, server';
 
 export const vocabulary: Vocabulary = {
   topic: 'members',
@@ -12,7 +12,7 @@ export const vocabulary: Vocabulary = {
       commands: ['trust'],
       examples: ['trust of {node}', 'is [the] {node} trusted'],
       nouns: ['trust, trustworthy, untrusted'],
-      also: 'score, level, rating, why, not, low, high, explain, fully, much, drop, lose, lost',
+      also: 'score, level, rating, why, not, low, high, explain, fully, much, drop, lose, lost, reliable, high enough, can be, we, still, status',
       slots: { node: { type: 'node', isRequired: true } },
       input: ({ node }) => ({ node }),
       answer: ({ peer: { name, trust } }) => ({
@@ -47,27 +47,27 @@ export const vocabulary: Vocabulary = {
       method: 'invite',
       commands: ['invite'],
       examples: ['create an invitation'],
-      verbs: 'create, make, generate, issue, mint',
+      verbs: 'create, make, generate, issue, mint, give, get, print',
       nouns: ['invitation, invite, join token, invite code, invite token'],
-      also: `new, me, ${MACHINE}`,
+      also: `new, me, ${MACHINE}, fresh, another, link, code, token, so it can join, join`,
       command: () => ['invite'],
     }),
     commandFrame({
       method: 'invite',
       commands: ['invite'],
       examples: ['invite a new node'],
-      verbs: 'invite, add, enroll, enrol, onboard',
+      verbs: 'invite, add, enroll, enrol, onboard, join, connect, register, set up, bring in, hook up',
       nouns: [MACHINE],
-      also: 'new, another, one more, mesh, cluster',
+      also: 'new, another, one more, mesh, cluster, fifth, extra, additional, second, into',
       command: () => ['invite'],
     }),
     commandFrame({
       method: 'forget',
       commands: ['node forget'],
       examples: ['remove {node} from the mesh'],
-      verbs: 'remove, forget, kick, evict, drop, take, delete',
+      verbs: 'remove, forget, kick, evict, drop, take, delete, retire, decommission, throw, boot',
       nouns: ['from mesh, from cluster, out of mesh, out of cluster'],
-      also: 'node, permanently, for good',
+      also: 'node, permanently, for good, old, dead, broken, completely, entirely',
       slots: { node: { type: 'node', isRequired: true } },
       command: ({ node }) => ['node', 'forget', node],
     }),

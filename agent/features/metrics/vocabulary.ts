@@ -20,7 +20,9 @@ const MEASURES = {
 const CHART = 'metrics, graph, chart, plot, trend, stats, statistics, over time, peak, historical, curve';
 const ALSO = `${CHART}, history, use, usage, used, using, high, highest, max, maximum, low, lowest, min, minimum, average, mean, spike, go, went, reach, run, ran, change, grow, grown, too, when, level, doing, draw, pi,
   free, left, available, utilization, utilisation, consumption, consumed, most, least, worst, typical, climb, rise, rising, increase, grew, growth, creep, up, down, out, develop, evolve, vary, fast, been like,
-  getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok`;
+  getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok, ever, top, record, biggest, largest, much, lot, jump, drop, fall,
+        shrink, gone up, gone down, gotten, behave, like, higher, lower, worse, better, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
+        run out, running out, nearly, almost, hard, work`;
 const lastHour = { type: 'range', fallback: 'in the last hour' } as const;
 const measures = { type: { choices: MEASURES } } as const;
 
@@ -102,7 +104,7 @@ export const vocabulary: Vocabulary = {
       method: 'metrics.history',
       commands: ['metrics'],
       examples: ['[{measures}] metrics [of {nodes}] {range}'],
-      nouns: [CHART],
+      nouns: [`${CHART}, been getting, been growing, been rising, been climbing, been filling`],
       also: ALSO,
       slots: { nodes: { type: 'nodes' }, measures, range: lastHour },
       input: inputOf,

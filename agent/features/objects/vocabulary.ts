@@ -24,12 +24,12 @@ const FOLDER: NameType = {
 };
 const STORE =
   'store, object store, stored, mesh storage, object storage, shared storage, file store, file storage, distributed storage, cluster storage, storage pool, data store';
-const DATA = 'data, file, object, document, stuff';
+const DATA = 'data, file, object, document, stuff, photo, picture, paper, family photos, videos';
 const name = { type: FILE, isRequired: true, after: 'file, object' } as const;
 
 const RESTORE_TO = 'restore, recover, revert, roll back, rollback, put back, bring back, get back';
-const AS_OF = `${STORE}, from, at, as of, as, state, version, how, what, way, it was, its, back`;
-const REMOVE = 'delete, remove, rm, erase, trash, get rid of';
+const AS_OF = `${STORE}, from, at, as of, as, state, version, how, what, way, it was, its, back, like, they were, was, were, it looked, whole, everything, copy, me`;
+const REMOVE = 'delete, remove, rm, erase, trash, get rid of, throw away, throw out, discard, bin, chuck, drop, del';
 
 function removed(result: { readonly removed: boolean }, asked: { readonly name: string }): Answer {
   return { text: result.removed ? `Deleted ${asked.name}; \`robonet store restore\` brings it back.` : `${asked.name} does not exist.` };
@@ -88,8 +88,11 @@ export const vocabulary: Vocabulary = {
       method: 'objects.list',
       commands: ['store ls'],
       examples: ['(list|show [me]) [the|my] stored files [in {folder}]', 'what (is|files are) in the (store|{folder} folder)', '(list|show [me]) my files'],
-      nouns: ['file, object, stored, in store, in object store, in storage, contents, folder, ls, documents, bucket, directory, listing'],
-      also: `${STORE}, storage, under, inside, saved, kept, put, uploaded, top level, big, large, size`,
+      nouns: [
+        `file, object, stored, in store, in object store, in storage, contents, folder, ls, documents, bucket, directory, listing, i saved, i got saved, i uploaded,
+        we saved, store list, list store`,
+      ],
+      also: `${STORE}, storage, under, inside, saved, kept, put, uploaded, top level, big, large, size, was, storing, keep, keeping, name, root`,
       slots: { folder: { type: FOLDER, after: 'in, under' } },
       input: listInput,
       answer: listAnswer,
@@ -110,9 +113,11 @@ export const vocabulary: Vocabulary = {
       examples: ['status of the store', 'how full is the store', 'how much space is left in the store'],
       nouns: [
         STORE,
-        `${STATE_WORDS}, full, space, room, free, left, big, size, capacity, usage, used, using, how, how much, large, stats, statistics, filling up, running out, fit`,
+        `${STATE_WORDS}, full, space, room, free, left, big, size, capacity, usage, used, using, how, how much, large, stats, statistics, filling up, running out, fit, df,
+        du`,
       ],
-      also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage`,
+      also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage, per, node,
+        each node, available, occupied, spare, keep, remain, consumed, percent, disks, utilization`,
       precedes: true,
       input: () => ({}),
       answer: statusAnswer,
@@ -123,9 +128,11 @@ export const vocabulary: Vocabulary = {
       examples: ['is my data safe', 'are [all] my files (safe|replicated|okay)'],
       nouns: [
         `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
-          corrupted, damaged, rebuild, rebuilding, rebalancing, enough replicas`,
+          corrupted, damaged, rebuild, rebuilding, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
+        fully replicated, at least 2 copies, 2 copies, 3 copies`,
       ],
-      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer, too few, finished, done`,
+      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer, too few, finished, done, all, saved, stored, place, more than one, second,
+        extra, keep, was, were, risk, danger, properly`,
       input: () => ({}),
       answer: statusAnswer,
     }),
@@ -133,8 +140,26 @@ export const vocabulary: Vocabulary = {
       method: 'objects.status',
       commands: ['store status'],
       examples: ['how much data is stored'],
-      nouns: [DATA, `${STATE_WORDS}, how much, space, room, size, take up, how big`],
-      also: `${STORE}, ${ABOUT_STATE}, storing, total, use, using, saved`,
+      nouns: [DATA, `${STATE_WORDS}, how much, space, room, size, take up, how big, space left, room left`],
+      also: `${STORE}, ${ABOUT_STATE}, storing, total, use, using, saved, left, free, remaining, available, more, fit, disk`,
+      input: () => ({}),
+      answer: statusAnswer,
+    }),
+    frame({
+      method: 'objects.status',
+      commands: ['store status'],
+      examples: ['how much is in the store'],
+      nouns: ['how much', 'in store, in object store, stored'],
+      also: `${DATA}, total`,
+      input: () => ({}),
+      answer: statusAnswer,
+    }),
+    frame({
+      method: 'objects.status',
+      commands: ['store status'],
+      examples: ['status of the storage'],
+      nouns: ['storage', STATE_WORDS],
+      precedes: FILE,
       input: () => ({}),
       answer: statusAnswer,
     }),
@@ -144,10 +169,11 @@ export const vocabulary: Vocabulary = {
       examples: ['where is the file {name} stored'],
       nouns: [
         `where, copy, replica, hold, which node, which machine, which pi, which disk, who has, safe, replicated, location, find, locate, redundancy, protected, exist, there, in store,
-          stored, i have, we have`,
+          stored, i have, we have, you have, have got, still have, end up, duplicated, still around, more than one, what machine, what node, what pi, what disk`,
       ],
-      also: `${STORE}, kept, live, saved, located, keep, enough, properly, fully, times, disk, sitting`,
-      slots: { name: { ...name, after: 'file, object, where is' } },
+      also: `${STORE}, kept, live, saved, located, keep, enough, properly, fully, times, disk, sitting, was, put, go, went, spread, many, replica count, physically, machines,
+        second, spare, more than one`,
+      slots: { name },
       input: ({ name }) => ({ name }),
       answer: whereAnswer,
     }),
@@ -167,9 +193,10 @@ export const vocabulary: Vocabulary = {
       commands: ['store versions'],
       examples: ['versions of the file {name}'],
       nouns: [
-        'version, revision, history, changed, modified, updated, edited, overwritten, uploaded, written, deleted, how big, how large, size, older copies, old copies, how old',
+        `version, revision, history, changed, modified, updated, edited, overwritten, uploaded, written, deleted, how big, how large, size, older copies, old copies, how old,
+        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote`,
       ],
-      also: `${STORE}, ${LATEST_WORDS}, old, older, earlier, previous, past, prior, available, kept, saved`,
+      also: `${STORE}, ${LATEST_WORDS}, old, older, earlier, previous, past, prior, available, kept, saved, was, were, who, stored, go back, made, change log`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: (versions, { name }) => {
@@ -191,7 +218,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store conflicts'],
       examples: ['(list|show|are there any) [store] conflicts'],
       nouns: ['conflict'],
-      also: `${STORE}, ${DATA}, sync, version, storage, copy, write, unresolved, edit`,
+      also: `${STORE}, ${DATA}, sync, version, storage, copy, write, unresolved, edit, was, were, conflicting, resolve, open, pending`,
       input: () => ({}),
       answer: (copies) => ({
         text: `${counted(copies.length, 'conflict')}.`,
@@ -203,7 +230,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store retention'],
       examples: ['how long are old versions kept'],
       nouns: ['retention, how long', 'retention, version, deleted'],
-      also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting`,
+      also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting, will, before, gone, trash, recoverable, days, history`,
       input: () => ({}),
       answer: ({ keepMs, folders }) => ({
         text: `Replaced and deleted versions are kept for ${formatDuration(keepMs)}${folders.length === 0 ? '' : `, except in ${listOf(folders.map(({ folder }) => folder))}`}.`,
@@ -214,8 +241,10 @@ export const vocabulary: Vocabulary = {
       method: 'objects.restore',
       commands: ['store restore'],
       examples: ['restore the previous version of the file {name}'],
-      verbs: 'restore, recover, undelete, un-delete, revert, roll back, rollback, bring back, get back, put back, go back, undo',
-      also: `${STORE}, previous, earlier, old, older, prior, last, version, revision, copy, its, deleted, delete, from, change, edit, deletion, overwrite, trash, me`,
+      verbs: `restore, recover, undelete, un-delete, revert, roll back, rollback, bring back, get back, put back, go back, undo, give back, resurrect, rescue, unerase, return,
+        undo delete, un-erase`,
+      also: `${STORE}, previous, earlier, old, older, prior, last, version, revision, copy, its, deleted, delete, from, change, edit, deletion, overwrite, trash, me, one,
+        before, how it was, way it was, as it was, lost, original, i deleted, that i deleted, back, most recent, latest change`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ from }) => ({ text: `Restored the previous version of ${from.name}.` }),
@@ -267,7 +296,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store scrub'],
       examples: ['check the stored files for damage'],
       verbs: 'check, scan, test, look, search, inspect, run integrity check, do integrity check',
-      nouns: [`${STORE}, ${DATA}, copies, storage`, 'damage, corruption, corrupt, integrity, bit rot, bitrot, checksum'],
+      nouns: [`${STORE}, ${DATA}, copies, storage`, 'damage, corruption, corrupt, integrity, bit rot, bitrot, checksum, corrupted, damaged, errors, rot'],
       also: 'all, every, whole',
       input: () => ({}),
       answer: scrubAnswer,
@@ -276,8 +305,8 @@ export const vocabulary: Vocabulary = {
       method: 'objects.get',
       commands: ['store get'],
       examples: ['download the stored file {name}'],
-      verbs: 'download, get, fetch, grab, retrieve, pull',
-      also: `${STORE}, from, out of, me, copy, here`,
+      verbs: 'download, get, fetch, grab, retrieve, pull, store get',
+      also: `${STORE}, from, out of, me, copy, here, my computer, this computer, this machine, locally, latest, current, version`,
       slots: { name: { type: FILE, isRequired: true } },
       command: ({ name }) => ['store', 'get', name],
     }),
@@ -294,8 +323,11 @@ export const vocabulary: Vocabulary = {
       method: 'objects.put',
       commands: ['store put'],
       examples: ['put {path} into the store [under {folder}]'],
-      verbs: 'put, upload, save, add, copy',
-      nouns: ['to store, in store, into store, to object store, in object store, into object store, to mesh, in mesh'],
+      verbs: 'put, upload, save, add, copy, store put, send, push, stash, keep',
+      nouns: [
+        `to store, in store, into store, to object store, in object store, into object store, to mesh, in mesh, to storage, in storage, into storage, into mesh, on mesh,
+        on store, to shared storage, in shared storage`,
+      ],
       also: 'under, into',
       slots: { path: { type: LOCAL_PATH, isRequired: true }, folder: { type: FOLDER } },
       command: put,

@@ -12,7 +12,7 @@ export const vocabulary: Vocabulary = {
       method: 'blink',
       commands: ['blink'],
       examples: ['blink {node}'],
-      verbs: 'blink',
+      verbs: 'blink, locate',
       also: `led, light, ${PURPOSE}`,
       slots,
       input: ({ node }) => ({ node }),

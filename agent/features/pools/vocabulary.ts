@@ -12,7 +12,9 @@ const POOL: NameType = {
 };
 const pool = { type: POOL, isRequired: true, after: 'pool' } as const;
 const JOBS = `${STATE_WORDS}, job, worker, left, remaining, waiting, pending, queued, done, finished, complete, backlog, busy, far, along, long, big, size, empty, parked, item, work, process,
-  fast, speed, rate, throughput, eta, until, idle, outstanding, unfinished, succeeded, processed, stats, statistics, depth, length, slow, stalled, moving, go, in flight, task, percent, percentage, error`;
+  fast, speed, rate, throughput, eta, until, idle, outstanding, unfinished, succeeded, processed, stats, statistics, depth, length, slow, stalled, moving, go, in flight, task, percent, percentage, error,
+        processing, crunching, getting on, going on, to go, to do, todo, total, active, connected, online, successful, worked, will, was, were, errored, handled, stopped, paused,
+        behind`;
 
 const STATES = {
   waiting: 'waiting, pending, queued',
@@ -23,8 +25,8 @@ const STATES = {
   cancelled: 'cancelled',
 };
 const JOBS_SHOWN = 50;
-const FAILED_JOBS =
-  'failed, failure, parked, stuck, crashed, job, item, task, ones, all, that, again, from, everything that failed, whatever failed, what failed';
+const FAILED_JOBS = `failed, failure, parked, stuck, crashed, job, item, task, ones, all, that, again, from, everything that failed, whatever failed, what failed, errored, broken,
+        error, which failed, that failed, that did not work, those, once more, one more time, dead, bad, unsuccessful, failing`;
 
 function paceOf(unfinished: number, workers: PoolView['workers']): string {
   const perSecond = workers.reduce((sum, { jobsPerSecond }) => sum + (jobsPerSecond ?? 0), 0);
@@ -73,8 +75,8 @@ export const vocabulary: Vocabulary = {
       isStream: true,
       commands: ['pool jobs'],
       examples: ['list the [{state}] jobs of the pool {pool}'],
-      nouns: ['list, which, show, why, see', 'job, item, failure'],
-      also: 'error, went wrong',
+      nouns: ['list, which, show, why, see, what', 'job, item, failure'],
+      also: 'error, went wrong, was, were, that, still, reason, cause, ones',
       slots: { pool, state: { type: { choices: STATES } } },
       input: ({ pool, state = [] }) => ({ pool, state: state.length === 1 ? JOB_STATES.find((one) => one === state[0]) : undefined }),
       answer: (batches, { pool, state }) => {
@@ -92,7 +94,8 @@ export const vocabulary: Vocabulary = {
       method: 'pools.retry',
       commands: ['pool retry'],
       examples: ['retry the failed jobs in the pool {pool}', 'retry the failed jobs in {pool}'],
-      verbs: 'retry, re-try, rerun, re-run, requeue, re-queue, redo, resubmit, reprocess, unpark, try again, run again, queue again',
+      verbs: `retry, re-try, rerun, re-run, requeue, re-queue, redo, resubmit, reprocess, unpark, try again, run again, queue again, repeat, do again, reattempt, replay,
+        put back, resend`,
       also: FAILED_JOBS,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
@@ -113,8 +116,8 @@ export const vocabulary: Vocabulary = {
       method: 'pools.cancel',
       commands: ['pool cancel'],
       examples: ['cancel all jobs in the pool {pool}'],
-      verbs: 'cancel, abort, clear, empty, flush, clear out',
-      also: 'job, backlog, all, everything, remaining, unfinished, outstanding, rest, left',
+      verbs: 'cancel, abort, clear, empty, flush, clear out, purge, drop, scrap, discard, throw away, call off, kill all jobs, stop all jobs',
+      also: 'job, backlog, all, everything, remaining, unfinished, outstanding, rest, left, whole, entire, work, from, that is left, what is left',
       slots: { pool },
       input: ({ pool }) => ({ pool }),
       answer: ({ count }) => ({ text: `Cancelled ${counted(count, 'job')}.` }),
@@ -134,7 +137,7 @@ export const vocabulary: Vocabulary = {
       commands: ['semaphore list'],
       examples: ['list the semaphores'],
       nouns: ['semaphore, locks'],
-      also: 'held, holding, holds, use, waiting, taken, active, status',
+      also: 'held, holding, holds, use, waiting, taken, active, status, who, owner, locked, acquired',
       input: () => ({}),
       answer: (all) => ({
         text: listing(
@@ -171,11 +174,11 @@ export const vocabulary: Vocabulary = {
       method: 'pools.submit',
       commands: ['pool submit'],
       examples: ['submit {input} to the pool {pool}'],
-      verbs: 'submit, add, queue, enqueue, send, queue up',
-      also: 'job, as, new, into',
+      verbs: 'submit, add, queue, enqueue, send, queue up, put, push, feed, pool submit',
+      also: 'job, as, new, into, file, item, onto',
       slots: {
         pool: { type: POOL, isRequired: true },
-        input: { type: 'word', isRequired: true, after: 'submit, add, queue, enqueue, send, queue up, job, job for' },
+        input: { type: 'word', isRequired: true, after: 'submit, add, queue, enqueue, send, queue up, job, job for, put, push, feed, file' },
       },
       command: ({ pool, input }) => ['pool', 'submit', pool, input],
     }),

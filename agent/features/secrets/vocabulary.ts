@@ -10,7 +10,7 @@ export const vocabulary: Vocabulary = {
       commands: ['secret list'],
       examples: ['list the secrets'],
       nouns: ['secrets'],
-      also: 'stored, set, defined, name, saved, configured, kept, available, access',
+      also: 'stored, set, defined, name, saved, configured, kept, available, access, known, read, readable, use, available to, vault',
       input: () => ({}),
       answer: (secrets) => ({
         text: listing(

@@ -1,5 +1,6 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -19,7 +20,8 @@ import { formatBytes } from '#core/terminal/size.ts';
 import type { HistoryEntry, ServiceView } from './contract.ts';
 
 const SERVICE: NameType = {
-  nouns: 'service, mesh service, server, app, application, daemon, container, broker, stack, site, website, deployment, compose app, compose stack, docker app',
+  nouns:
+    'service, mesh service, server, app, application, daemon, container, broker, program, web server, web site, web app, stack, site, website, deployment, compose app, compose stack, docker app',
   list: async (api) => (await api.call('services.list', {})).map(({ name }) => name),
   takesPrecedence: true,
   isProgram: true,
@@ -48,11 +50,14 @@ function stateOf({ name, state, replicas, spec, unplaced, stalled }: ServiceView
   return `${name} is ${state}: ${String(healthy.length)} of ${counted(spec.replicas, 'replica')} healthy${where}${why === null ? '' : ` (${why})`}.`;
 }
 
-function overview(services: readonly ServiceView[]): Answer {
+function overview(all: readonly ServiceView[], { node }: { readonly node?: string | undefined }): Answer {
+  const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
   const unwell = services.filter(({ state }) => state !== 'healthy');
   const names = services.map((service) => service.name);
   return {
-    text: unwell.map(stateOf).join(' ') || `${listing('mesh service', names)}${names.length === 0 ? '' : ' All are healthy.'}`,
+    text:
+      (node === undefined ? '' : `On ${node}: `) +
+      (unwell.map(stateOf).join(' ') || `${listing('mesh service', names)}${names.length === 0 ? '' : ' All are healthy.'}`),
     rows: services.map(({ name, state, replicas }) => ({ service: name, state, nodes: replicas.map(({ node }) => node).join(', ') })),
   };
 }
@@ -65,6 +70,20 @@ function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly nam
     text: last === undefined ? `${name} has no recorded change${rangeWords(range)}.` : `${name} was last ${last.action} by ${last.by}: ${last.time}.`,
     rows,
   };
+}
+
+function problemsOf(
+  { lines, truncated, unreachable }: OutputOf<Api['logs.timeline']>,
+  { name, range }: { readonly name: string; readonly range: TimeRange },
+): Answer {
+  const own = lines.filter(({ code, text }) => code?.startsWith('SERVICE_') === true && text.split(/[^\w-]+/).includes(name));
+  const last = own.findLast(({ level }) => level === 'warning' || level === 'error');
+  const scope = truncated ? `since ${momentWords(lines[0]?.at ?? range.from)}, and earlier events were not read` : range.text;
+  const text =
+    last === undefined
+      ? `No problem of ${name} is recorded ${scope}.`
+      : `The latest problem of ${name} ${range.text} was on ${momentWords(last.at)}: ${last.text}.`;
+  return { text: text + unknownFor(unreachable), rows: own.map(({ at, node, text }) => ({ time: momentWords(at), node, event: text })) };
 }
 
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
@@ -81,7 +100,8 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['(list|show [me]) [the|all|my] mesh services', '(what|which) mesh services are running', 'what is deployed'],
       nouns: [
-        'mesh service, replica, deployment, deployed, deployed service, workload, hosting, rollout, running on cluster, running on mesh, running in cluster, crash looping',
+        `mesh service, replica, deployment, deployed, deployed service, workload, hosting, rollout, running on cluster, running on mesh, running in cluster, crash looping,
+        mesh run, cluster run, we host, i host, self-host`,
       ],
       also: `${ABOUT_STATE}, service, missing`,
       precedes: true,
@@ -91,13 +111,29 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'services.list',
       commands: ['service list'],
-      examples: ['(list|show [me]) [the|all|my] services', 'are [all] [the|my] services (running|healthy|okay|up)', '(what|which) services are running'],
+      examples: [
+        '(list|show [me]) [the|all|my] services [on {node}]',
+        'are [all] [the|my] services (running|healthy|okay|up)',
+        '(what|which) services are running',
+      ],
       nouns: ['service'],
       also: `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, running, working, broken, degraded, doing, not, hosting, set up,
-        configured, problem, issue, wrong, trouble, happy, online, offline, alive, active, stopped, responding, stuck, properly, placed, restarting, keep, crash loop, crash looping`,
+        configured, problem, issue, wrong, trouble, happy, online, offline, alive, active, stopped, responding, stuck, properly, placed, restarting, keep, crash loop, crash looping,
+        run, located, placed, installed, deployed, live, available, hosted, behaving, stable`,
       precedes: SERVICE,
+      slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: overview,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['which services are failing'],
+      nouns: ['service', '=failing, =crashing, =crashed'],
+      also: 'keep',
+      precedes: SERVICE,
+      input: () => ({}),
+      answer: (all) => overview(all, {}),
     }),
     frame({
       method: 'services.list',
@@ -111,9 +147,11 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [
         `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
-          started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, finished, done, came back, come back`,
+          started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, finished, done, came back, come back, not load,
+        not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, slow, sluggish, flaky`,
       ],
-      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts`,
+      also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
+        will, loading, open, opening, work, connect, reach, access, anywhere, any more, currently on, image tag, tag, desired, wanted, page`,
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: ([service], { name, node }) => {
@@ -150,16 +188,17 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, go, went, stay, time, often, when, point`,
       slots: { name, range: { type: 'range', isRequired: true } },
       input: ({ range }) => ({ from: range.from, to: range.to }),
-      answer: ({ lines, truncated, unreachable }, { name, range }) => {
-        const own = lines.filter(({ code, text }) => code?.startsWith('SERVICE_') === true && text.split(/[^\w-]+/).includes(name));
-        const last = own.findLast(({ level }) => level === 'warning' || level === 'error');
-        const scope = truncated ? `since ${momentWords(lines[0]?.at ?? range.from)}, and earlier events were not read` : range.text;
-        const text =
-          last === undefined
-            ? `No problem of ${name} is recorded ${scope}.`
-            : `The latest problem of ${name} ${range.text} was on ${momentWords(last.at)}: ${last.text}.`;
-        return { text: text + unknownFor(unreachable), rows: own.map(({ at, node, text }) => ({ time: momentWords(at), node, event: text })) };
-      },
+      answer: problemsOf,
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: ['was {name} down {range}'],
+      nouns: ['was, ever', 'down, offline, unavailable, unreachable, broken, crash, outage'],
+      also: 'when, why, long, time, last, point, often',
+      slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: ({ range }) => ({ from: range.from, to: range.to }),
+      answer: problemsOf,
     }),
     frame({
       method: 'services.list',
@@ -176,7 +215,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['how much memory does {name} use'],
       nouns: ['memory, ram, cpu, resource, footprint'],
-      also: 'use, using, used, usage, take, take up, eating, consume, consumption, hogging, much',
+      also: 'use, using, used, usage, take, take up, eating, consume, consumption, hogging, much, heavy, load, hungry, hog, need, lot',
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ([service], { name }) => {
@@ -193,9 +232,11 @@ export const vocabulary: Vocabulary = {
       examples: ['what is the address of {name}', 'how do i reach [the] {name}'],
       nouns: [
         `url, link, address, web address, ip, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, by name, https,
-          i open, i reach, i access, i get to, i connect to, i browse to, i visit, to reach, to open, to access`,
+          i open, i reach, i access, i get to, i connect to, i browse to, i visit, to reach, to open, to access, i type, to type, i find, i use, i go to, i log in, i see,
+        we open, we reach, we access, get to, web page, web interface, where to go, from lan, from network, from phone, from browser, on lan, have name, has name, its name`,
       ],
-      also: 'under, name, use, using, local, lan, network, outside, phone, page, point, available, reachable, ui, set up, enabled',
+      also: `under, name, use, using, local, lan, network, outside, phone, page, point, available, reachable, ui, set up, enabled, open, type, go, enter, bookmark, tablet, tv,
+        computer, should, work, secure, http, visit, connect, public, internal, browse, full`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ([service], { name }) => {
@@ -229,9 +270,10 @@ export const vocabulary: Vocabulary = {
       examples: ['history of {name} [{range}]', 'who changed {name}'],
       nouns: [
         `history, change, changed, modified, touched, edited, revision, scaled, changelog, rolled back, who stopped, who deployed, who created, last deployed,
-          previous versions, old versions, past deployments, happened to`,
+          previous versions, old versions, past deployments, happened to, who restarted, who updated, who started, who removed, who rolled, who upgraded, who turned off,
+        who shut down, who took down, deploy history, release history, earlier versions, older versions`,
       ],
-      also: `${LATEST_WORDS}, previous, past, version, deployed, rollout, made`,
+      also: `${LATEST_WORDS}, previous, past, version, deployed, rollout, made, who`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ name }),
       answer: historyOf,
@@ -240,7 +282,10 @@ export const vocabulary: Vocabulary = {
       method: 'services.history',
       commands: ['service history'],
       examples: ['when was {name} last updated [{range}]'],
-      nouns: ['when, who, was, been', 'updated, upgraded, deployed, last restarted, last started, created'],
+      nouns: [
+        'when, who, was, been',
+        'updated, upgraded, deployed, last restarted, last started, created, started, stopped, installed, redeployed, last deploy, last update',
+      ],
       also: LATEST_WORDS,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ name }),
@@ -250,8 +295,9 @@ export const vocabulary: Vocabulary = {
       method: 'services.restart',
       commands: ['service update', 'app restart'],
       examples: ['restart the service {name}', 'restart [the] {name} [service|app]'],
-      verbs: 'restart, bounce, reboot, cycle, recycle, relaunch, reload, redeploy, kick, power-cycle, rolling restart, do rolling restart, force restart',
-      also: `${EVERYWHERE}, again, all, whole, entire, quick, rolling, ${REPLICAS}`,
+      verbs: `restart, bounce, reboot, cycle, recycle, relaunch, reload, redeploy, kick, power-cycle, rolling restart, do rolling restart, force restart, re-start, restart again,
+        kick over, power cycle`,
+      also: `${EVERYWHERE}, again, all, whole, entire, quick, rolling, ${REPLICAS}, once, once more, one more time, fresh, process`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: (_, { name }) => ({ text: `The replicas of ${name} restart one at a time.` }),
@@ -260,8 +306,8 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['service update'],
       examples: ['scale {name} to {replicas} replicas'],
-      verbs: 'scale, resize, rescale',
-      also: `${REPLICAS}, up to, down to, out to, back to, only, node, machine, single`,
+      verbs: 'scale, resize, rescale, scale out',
+      also: `${REPLICAS}, up to, down to, out to, back to, only, node, machine, single, at, =, total, exactly, running, from now on`,
       slots: { name, replicas: count },
       input: ({ name, replicas }) => ({ name, replicas }),
       answer: scaled,
@@ -270,10 +316,10 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['service update'],
       examples: ['run {replicas} replicas of {name}'],
-      verbs:
-        'want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower, decrease, drop, cut, take, bring, put, go, grow, shrink, scale up, scale down',
+      verbs: `want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower, decrease, drop, cut, take, bring, put, go, grow, shrink, scale up, scale down,
+        spin up, start, launch, deploy, have, limit, adjust`,
       nouns: [`${REPLICAS}, nodes, machines`],
-      also: 'with, up to, down to, back to, at, only, number of, count, run, running, have, total',
+      also: 'with, up to, down to, back to, at, only, number of, count, run, running, have, total, =, exactly, single, in total, going, it',
       slots: { name, replicas: count },
       input: ({ name, replicas }) => ({ name, replicas }),
       answer: scaled,
@@ -282,7 +328,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.rollback',
       commands: ['service update', 'app rollback'],
       examples: ['roll back the service {name}', 'roll back [the] {name} [service|app]', 'roll [the] {name} back'],
-      verbs: 'roll back, rollback, roll-back, revert, downgrade',
+      verbs: 'roll back, rollback, roll-back, revert, downgrade, roll-back, fall back, backout',
       also: EARLIER_WORDS,
       slots: { name },
       input: ({ name }) => ({ name }),
@@ -292,8 +338,11 @@ export const vocabulary: Vocabulary = {
       method: 'services.rollback',
       commands: ['service update', 'app rollback'],
       examples: ['undo the last update of {name}'],
-      verbs: 'undo, put back, take back, go back, switch back, bring back, get back, back out, return, restore',
-      nouns: ['update, upgrade, deploy, deployment, rollout, change, version, release'],
+      verbs: 'undo, put back, take back, go back, switch back, bring back, get back, back out, return, restore, change back, set back, turn back, reverse',
+      nouns: [
+        `update, upgrade, deploy, deployment, rollout, change, version, release, old, previous, way it was, how it was, as it was, before, last working, last good,
+        known good`,
+      ],
       also: EARLIER_WORDS,
       slots: { name },
       input: ({ name }) => ({ name }),
@@ -304,8 +353,8 @@ export const vocabulary: Vocabulary = {
       commands: ['service stop', 'app down'],
       examples: ['stop and remove the service {name}', '(stop|shut down|turn off) [the] {name} [service|app]'],
       verbs: `stop, stop and remove, shut down, shutdown, shut off, turn off, switch off, take down, take offline, bring down, tear down, spin down, kill, halt, terminate, undeploy,
-        stop running`,
-      also: `${EVERYWHERE}, all, whole, entire, completely`,
+        stop running, close, close down, power off, power down, disable, deactivate`,
+      also: `${EVERYWHERE}, all, whole, entire, completely, for good, permanently, altogether`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: stopped,
@@ -315,8 +364,9 @@ export const vocabulary: Vocabulary = {
       commands: ['service stop', 'app down'],
       examples: ['stop and remove the service {name}', 'remove the {name} service'],
       verbs: 'remove, delete, uninstall, get rid of',
-      nouns: ['service, app'],
+      nouns: ['service, app, application, stack, from mesh, from cluster'],
       slots: { name },
+      also: 'completely, entirely, from',
       input: ({ name }) => ({ name }),
       answer: stopped,
     }),
@@ -324,8 +374,9 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['service restore'],
       examples: ['start the stopped service {name}'],
-      verbs: 'start, restore, restart, bring back, bring up, turn on, switch on, start up, spin up, resume',
-      also: 'stopped, again, back, up',
+      verbs: `start, restore, restart, bring back, bring up, turn on, switch on, start up, spin up, resume, enable, relaunch, launch, revive, put back, run again, reactivate,
+        undelete`,
+      also: 'stopped, again, back, up, online, on, running',
       slots: { name: { type: STOPPED, isRequired: true } },
       command: ({ name }) => ['service', 'restore', name],
     }),
@@ -333,20 +384,32 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['service update'],
       examples: ['publish {name} [as {as}]'],
-      verbs: 'publish, expose',
-      also: 'lan, network, local network, home network, by name',
-      slots: { name, as: { type: 'word', after: 'as, at, under, under name' } },
+      verbs: 'publish, expose, announce, advertise',
+      also: 'lan, network, local network, home network, by name, with name, on name, to everyone at home',
+      slots: { name, as: { type: 'word', after: 'as, at, under, under name, with name' } },
       command: ({ name, as }) => ['service', 'update', name, '--publish', ...optionWords('--name', as?.replace(/\.local$/, ''))],
     }),
     commandFrame({
       method: 'services.apply',
       commands: ['service update'],
       examples: ['make {name} reachable [as {as}]'],
-      verbs: 'make, give',
-      nouns: ['reachable, accessible, available, hostname, host name, local name, dns name, local address, url'],
-      also: 'lan, network, local network, home network, by name, its own, from',
-      slots: { name, as: { type: 'word', after: 'as, at, under, under name' } },
+      verbs: 'make, give, put, assign, add, create, set up',
+      nouns: [
+        'reachable, accessible, available, hostname, host name, local name, dns name, local address, url, name, address, web address, domain, on network, on lan, visible',
+      ],
+      also: 'lan, network, local network, home network, by name, its own, from, nice, friendly, proper, browser, other devices, phone, tablet, tv',
+      slots: { name, as: { type: 'word', after: 'as, at, under, name, address, hostname, url' } },
       command: ({ name, as }) => ['service', 'update', name, '--publish', ...optionWords('--name', as?.replace(/\.local$/, ''))],
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['hide {name} from the network'],
+      verbs: 'hide, take, remove, withdraw',
+      nouns: ['from network, from lan, off network, off lan, address, url, hostname, local name, dns name'],
+      also: 'from, away',
+      slots: { name },
+      command: ({ name }) => ['service', 'update', name, '--unset', 'publish'],
     }),
     commandFrame({
       method: 'services.apply',
@@ -370,7 +433,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.apply',
       commands: ['service update'],
       examples: ['move {name} to {node}'],
-      verbs: 'move, migrate, relocate, pin',
+      verbs: 'move, migrate, relocate, pin, shift, transfer, reschedule',
       also: 'over',
       slots: { name: { type: STATELESS, isRequired: true }, node: { type: 'node', isRequired: true, after: 'to, onto' } },
       command: ({ name, node }) => ['service', 'update', name, '--on', node],

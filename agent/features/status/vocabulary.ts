@@ -25,7 +25,8 @@ export const vocabulary: Vocabulary = {
       commands: ['voters'],
       examples: ['who is the leader', 'which (node|one|machine) is the leader', '(who|which nodes) are the voters', 'do we have [a] quorum'],
       nouns: ['leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting, lead, primary, consensus, raft'],
-      also: 'elected, member, ok, okay, fine, healthy, status, state, enough, pi, lose, afford, intact, up, online',
+      also: `elected, member, ok, okay, fine, healthy, status, state, enough, pi, lose, afford, intact, up, online, act, acting, role, serving, main, currently, elect, healthy,
+        majority, left, present, holds, runs, lost`,
       slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: ({ nodes }) => {
@@ -43,7 +44,7 @@ export const vocabulary: Vocabulary = {
       commands: ['doctor'],
       examples: ['run the doctor', 'diagnose the network'],
       nouns: ['doctor, run doctor, diagnose, diagnostics, run diagnostics, diagnosis, troubleshoot'],
-      also: 'network, problem, say',
+      also: 'network, problem, say, full, mesh, self, check, connection, connectivity, issue, tool, everything',
       input: () => ({ peers: [] }),
       answer: doctorAnswer,
     }),

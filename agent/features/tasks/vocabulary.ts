@@ -24,7 +24,8 @@ export const vocabulary: Vocabulary = {
       commands: ['tasks'],
       examples: ['(list|show [me]) [the] [running] tasks [on {node}] [{range}]', '(what|which) tasks are running'],
       nouns: ['task'],
-      also: `${ABOUT_STATE}, recent, last, latest, ran, finished, done, completed, queued, waiting, pending, history, error, executing`,
+      also: `${ABOUT_STATE}, recent, last, latest, ran, finished, done, completed, queued, waiting, pending, history, error, executing, run, executed, succeeded, cancelled,
+        active, in progress, background, been`,
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: () => ({}),
       answer: (all, { node, range }) => {
@@ -50,8 +51,11 @@ export const vocabulary: Vocabulary = {
       method: 'drain-view',
       commands: ['node drain'],
       examples: ['is {node} drained', 'is it safe to unplug [the] {node}'],
-      nouns: ['drained, safe to unplug'],
-      also: 'status, done, finished, fully, progress',
+      nouns: [
+        `drained, safe to unplug, safely unplug, ok to unplug, okay to unplug, safe to remove, safe to disconnect, safe to pull, ready to unplug, ready to be unplugged,
+        i unplug, draining, safe to turn off, safe to switch off, safe to shut down, safe to power off`,
+      ],
+      also: 'status, done, finished, fully, progress, power, plug, complete',
       slots: { node },
       input: ({ node }) => ({ node }),
       answer: ({ name, stage }) => ({
@@ -61,16 +65,18 @@ export const vocabulary: Vocabulary = {
     drain(false, { examples: ['drain {node}'], verbs: 'drain, evacuate, cordon', also: 'node, maintenance, so i can unplug it, so that i can unplug it' }),
     drain(false, {
       examples: ['take {node} out of service'],
-      verbs: 'take, put, move',
-      nouns: ['out of service, out of rotation, maintenance, work off, everything off'],
-      also: 'node, into, mode, all',
+      verbs: 'take, put, move, get, prepare, set',
+      nouns: [
+        'out of service, for removal, for unplugging, all work off, jobs off, services off, workloads off, offline for maintenance, out of rotation, maintenance, work off, everything off',
+      ],
+      also: 'node, into, mode, all, ready',
     }),
     drain(true, { examples: ['undrain {node}'], verbs: 'undrain, uncordon, stop draining', also: 'node' }),
     drain(true, {
       examples: ['put {node} back in service'],
-      verbs: 'put, bring, return',
-      nouns: ['in service, into service, to service, into rotation, in rotation'],
-      also: 'node, back',
+      verbs: 'put, bring, return, take',
+      nouns: ['out of maintenance, back to work, in service, into service, to service, into rotation, in rotation'],
+      also: 'node, back, mode, again',
     }),
   ],
 };

@@ -25,7 +25,7 @@ export const vocabulary: Vocabulary = {
       method: 'terminal.open',
       commands: ['shell'],
       examples: ['log in to {node} [as {user}] [as {account}]'],
-      verbs: 'shell, ssh into, ssh to, log in, log into, log on, login, log me in, log me into',
+      verbs: 'shell, ssh into, ssh to, log in, log into, log on, login, log me in, log me into, ssh',
       also: 'into',
       slots,
       command: shell,

@@ -12,7 +12,8 @@ export const vocabulary: Vocabulary = {
       commands: ['update'],
       examples: ['is there a new release', 'is the agent up to date'],
       nouns: [`${ROBONET}, release, version`, 'new, newer, newest, latest, up to date, up-to-date, out of date, outdated, update, upgrade, behind, old, older'],
-      also: 'available, running, out, pending, waiting, offered, ready, software, installed',
+      also: `available, running, out, pending, waiting, offered, ready, software, installed, need, needed, current, install, on, ready to install, released,
+        waiting to be installed, should`,
       precedes: true,
       input: () => ({ arch: process.arch }),
       answer: async (offers, _, { api }) => {

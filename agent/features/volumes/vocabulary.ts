@@ -13,8 +13,11 @@ const VOLUME: NameType = {
 const volume = { type: VOLUME, isRequired: true } as const;
 const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, protected, unprotected';
-const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use`;
-const TO_A_TIME = 'from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about';
+const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
+        without, second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
+        at risk, lose, survive, belong, has`;
+const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
+        back to`;
 
 function stateOf({ service, name, holder, state, copies, detail, pinned }: VolumeView): string {
   const online = copies.filter(({ isOnline }) => isOnline);
@@ -48,7 +51,7 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.list',
       commands: ['volume list', 'volume show'],
       examples: ['(list|show [me]) the volumes [of {volume}] [on {node}]', 'are [all] (the|my) volumes (okay|healthy|replicated|in sync)'],
-      nouns: ['volume, standby, replication lag, failover'],
+      nouns: ['volume, standby, replication lag, failover, replication'],
       also: ABOUT_VOLUMES,
       precedes: true,
       slots: { volume: { type: VOLUME }, node: { type: 'node' } },
@@ -73,7 +76,9 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.list',
       commands: ['volume show'],
       examples: ['where is the data of {volume}'],
-      nouns: [`data, storage, ${COPIES}`],
+      nouns: [
+        `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep files, store files, database stored, database kept, database live`,
+      ],
       also: ABOUT_VOLUMES,
       slots: { volume },
       input: ({ volume }) => ({ volume }),
@@ -84,7 +89,7 @@ export const vocabulary: Vocabulary = {
       commands: ['volume snapshots'],
       examples: ['snapshots of {volume} [{range}]'],
       nouns: ['snapshot, restore point, recovery point'],
-      also: `${LATEST_WORDS}, available, taken, made, kept, oldest, far back, go, i restore`,
+      also: `${LATEST_WORDS}, available, taken, made, kept, oldest, far back, go, i restore, old, newest, i go back, exist, history, saved, ready, often, restore from`,
       slots: { volume, range: { type: 'range' } },
       input: ({ volume }) => ({ volume }),
       answer: (snapshots, { volume, range }) => {
@@ -100,8 +105,8 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.move',
       commands: ['volume move'],
       examples: ['move {volume} to {node}'],
-      verbs: 'move, migrate, relocate, transfer, shift, fail over',
-      also: 'over, across, and its data, with its data, and its volume, with its volume',
+      verbs: 'move, migrate, relocate, transfer, shift, fail over, switch, hand over, rehome',
+      also: 'over, across, and its data, with its data, and its volume, with its volume, together, along with its data, including its data, all, its',
       slots: { volume, node: { type: 'node', isRequired: true, after: 'to, onto' } },
       input: ({ volume, node }) => ({ volume, to: node }),
       answer: ({ service, from, to }) => ({ text: `${service} moves with its volumes from ${from} to ${to}.` }),
@@ -110,8 +115,9 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.restore',
       commands: ['volume restore'],
       examples: ['restore the volumes of {volume} to {time}'],
-      verbs: 'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset',
-      nouns: ['volume, data, database, snapshot'],
+      verbs:
+        'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, bring back, get back, go back, return, set back, turn back, wind back',
+      nouns: ['volume, data, database, snapshot, pages, content, contents, files'],
       also: TO_A_TIME,
       slots: { volume, time: { type: 'moment', isRequired: true } },
       input: ({ volume, time }) => ({ volume, at: time }),
@@ -121,7 +127,7 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.restore',
       commands: ['volume restore'],
       examples: ['restore the volumes of {volume} to {time}', 'restore {volume} to {time}'],
-      verbs: 'restore, rewind',
+      verbs: 'restore, rewind, wind back, recover',
       also: TO_A_TIME,
       slots: { volume, time: { type: 'moment', isRequired: true } },
       input: ({ volume, time }) => ({ volume, at: time }),
@@ -131,7 +137,7 @@ export const vocabulary: Vocabulary = {
       method: 'volumes.remove',
       commands: ['volume remove'],
       examples: ['remove the volumes of {volume}'],
-      verbs: 'remove, delete, get rid of',
+      verbs: 'remove, delete, get rid of, rm, drop, destroy',
       nouns: ['volume'],
       slots: { volume },
       command: ({ volume }) => ['volume', 'remove', volume],

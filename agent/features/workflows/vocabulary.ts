@@ -22,7 +22,8 @@ const WORKFLOW: NameType = {
   takesPrecedence: true,
 };
 const name = { type: WORKFLOW, isRequired: true } as const;
-const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled`;
+const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled, worked out,
+        turn out, end well, fired, errored`;
 
 const decision = (verbs: string, approved: boolean): AnyFrame =>
   frame({
@@ -47,8 +48,9 @@ export const vocabulary: Vocabulary = {
         '(what|which) workflows (are there|do i have|are running|failed)',
         'did any workflows fail [{range}]',
       ],
-      nouns: ['workflow, pipeline, automation'],
-      also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress`,
+      nouns: ['workflow, pipeline, automation, automated job, automatic job, routine, workflow runs'],
+      also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress, available,
+        installed, registered, i run, succeeded`,
       slots: { range: { type: 'range' } },
       input: () => ({}),
       answer: ({ workflows, runs: all }, { range }) => {
@@ -84,9 +86,11 @@ export const vocabulary: Vocabulary = {
         'are there any pending requests',
       ],
       nouns: [
-        'approval, approve, request, is waiting, anything waiting, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation, join request, waiting for me, to approve, i approve, to confirm, to sign off, confirm, anything pending, what is pending',
+        `approval, approve, request, is waiting, anything waiting, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation, join request, waiting for me, to approve, i approve, to confirm, to sign off, confirm, anything pending, what is pending,
+        go-ahead, decision, wants to join, wanting to join, unapproved`,
       ],
-      also: 'waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command, action, change, operation, unapproved, thing, stuff, attention',
+      also: `waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command, action, change, operation, unapproved, thing, stuff, attention,
+        needing, require, have to, anyone else, authorization, permission, raspberry, unanswered, undecided`,
       input: () => ({}),
       answer: async ({ approvals, requests }, _, { api }) => {
         const rows = [
@@ -117,7 +121,8 @@ export const vocabulary: Vocabulary = {
         'is the {name} [workflow] [still] running',
       ],
       nouns: [`${OUTCOME}, workflow, when, how, step, last, latest`],
-      also: `${ABOUT_STATE}, ${LATEST_WORDS}, through, far, along, nightly, error, long, take, took, stage, part, cause, reason, make, previous, executed, in progress, end`,
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, through, far, along, nightly, error, long, take, took, stage, part, cause, reason, make, previous, executed, in progress, end,
+        duration, started, begin, began, stop, stopped, manage, break, at which, exit code, happened with, attempt, execution, yet, made`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ run: name }),
       answer: async (latest, { name, range }, { api }) => {
@@ -137,8 +142,10 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.list',
       commands: ['workflow list'],
       examples: ['when is the workflow {name} due', 'when does the {name} [workflow] run next'],
-      nouns: ['next, due, schedule, scheduled, trigger, how often, history'],
-      also: 'when, run, time, set, start, fire, kick off, go off, past, previous',
+      nouns: [
+        'next, due, schedule, scheduled, trigger, how often, history, will, past runs, previous runs, recent runs, all runs, run history, list runs, how many times',
+      ],
+      also: 'when, run, time, set, start, fire, kick off, go off, past, previous, again, going to, happen, supposed, planned, frequency',
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ workflows, runs }, { name }) => {
@@ -174,8 +181,9 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.run',
       commands: ['workflow run'],
       examples: ['run the workflow {name}', '(run|start) the {name} [workflow] [now]'],
-      verbs: 'run, start, launch, trigger, execute, kick off, fire off, fire, begin, do, invoke, set off, kick',
-      also: 'again, manually, manual, once, by hand, run, new, fresh, another, one more time, from scratch',
+      verbs: `run, start, launch, trigger, execute, kick off, fire off, fire, begin, do, invoke, set off, kick, perform, initiate, activate, fire up, spin up, start up,
+        get going, exec, play, workflow run, set going`,
+      also: 'again, manually, manual, once, by hand, run, new, fresh, another, one more time, from scratch, extra, one, early, straight, ad hoc',
       slots: { name },
       input: ({ name }) => ({ workflow: name }),
       answer: ({ workflow }) => ({ text: `${workflow} has started.` }),
@@ -184,8 +192,9 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.retry',
       commands: ['workflow retry'],
       examples: ['retry the workflow {name}', 'retry the {name} [workflow]'],
-      verbs: 'retry, re-try, rerun, re-run, redo, resume, continue, try again, pick up',
-      also: 'failed, last, latest, run, step, part, again, that, from, where it failed, where it stopped, where it left off, only',
+      verbs: 'retry, re-try, rerun, re-run, redo, resume, continue, try again, pick up, repeat, reattempt, carry on with',
+      also: `failed, last, latest, run, step, part, again, that, from, where it failed, where it stopped, where it left off, only, broken, which failed, that failed, once more,
+        one more time, steps, most recent`,
       slots: { name },
       input: ({ name }) => ({ run: name }),
       answer: ({ workflow }) => ({ text: `${workflow} has started again, and reuses the results of its finished steps.` }),
@@ -194,8 +203,8 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.cancel',
       commands: ['workflow cancel'],
       examples: ['cancel the workflow {name}', 'cancel the {name} [workflow]'],
-      verbs: 'cancel, abort, stop, kill, halt, terminate, call off, interrupt, end',
-      also: 'running, current, active, ongoing, run, that is running, in progress, that, this, stuck',
+      verbs: 'cancel, abort, stop, kill, halt, terminate, call off, interrupt, end, break off, quit, scrap',
+      also: 'running, current, active, ongoing, run, that is running, in progress, that, this, stuck, currently, which is running, execution, latest',
       slots: { name },
       input: ({ name }) => ({ run: name }),
       answer: ({ workflow }) => ({ text: `${workflow} is being cancelled.` }),
@@ -217,9 +226,13 @@ export const vocabulary: Vocabulary = {
       method: 'schedules',
       commands: ['schedule'],
       examples: ['(list|show [me]) [the|my] schedules', 'what is scheduled'],
-      nouns: ['schedule, recurring, planned, cron job, upcoming, coming up, runs automatically, periodic, timer, runs tonight, runs tomorrow'],
+      nouns: [
+        `schedule, recurring, planned, cron job, upcoming, coming up, runs automatically, periodic, timer, runs tonight, runs tomorrow, runs at night, runs every, automatic,
+        automatically, regularly, crontab, cron entries, will run`,
+      ],
       precedes: true,
-      also: 'job, task, check, thing, stuff, action, run, next, set up, active, tonight, today, tomorrow, later, when, happen, reboot',
+      also: `job, task, check, thing, stuff, action, run, next, set up, active, tonight, today, tomorrow, later, when, happen, reboot, will, night, day, week, due, configured,
+        defined, saved, entry, rule, sentence`,
       input: () => ({}),
       answer: (schedules) => ({
         text: listing(
