@@ -36,7 +36,8 @@ export function applyCorrection({ earlier, fix, isFollowUp }: Correction, parse:
   const plansOf = (sentences: readonly string[]): readonly PlanReading[] =>
     sentences.flatMap((sentence) => {
       const reading = parse(sentence);
-      if (reading.kind !== 'graph' || (before.kind === 'graph' && (planId(reading) === planId(before) || changesSomething(reading) !== wasOrder))) return [];
+      if (reading.kind !== 'graph' || (before.kind === 'graph' && (meaningOf(reading) === meaningOf(before) || changesSomething(reading) !== wasOrder)))
+        return [];
       return isFollowUp && changesSomething(reading) ? [] : [{ ...reading, sentence }];
     });
   const replacing = (length: number): readonly string[] => words.slice(length - 1).map((_, at) => words.toSpliced(at, length, fix).join(' ') + end);
@@ -54,11 +55,16 @@ export function applyCorrection({ earlier, fix, isFollowUp }: Correction, parse:
     added,
     levels[0] ?? [],
   ];
-  const plans = [...new Map((tiers.find((tier) => tier.length > 0) ?? []).map((plan) => [planId(plan), plan])).values()];
+  const plans = [...new Map((tiers.find((tier) => tier.length > 0) ?? []).map((plan) => [meaningOf(plan), plan])).values()];
   const [only] = plans;
   // An order that was not understood before is not carried out on a guess.
   if (only === undefined || (plans.length === 1 && (wasOrder || !changesSomething(only)))) return only;
   return { kind: 'unclear', message: `what does "${fix}" replace?`, choices: plans.slice(0, LIMITS.choicesMax).map(({ sentence = '' }) => sentence) };
+}
+
+/** "Alerts on nas" and "alerts on attic" make the same call, and differ in their answers. */
+function meaningOf(plan: PlanReading): string {
+  return `${planId(plan)} ${plan.intent?.isReadOnly === true ? plan.intent.phrase : ''}`;
 }
 
 function kindOf(graph: Graph): string {

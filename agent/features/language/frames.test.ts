@@ -37,6 +37,11 @@ test('sentences reach their methods with valid input', async () => {
   expect(wrong).toEqual([]);
 });
 
+test('a correction may change only what the answer is about', async () => {
+  expect((await readOnNamedMesh('no, I meant the laptop', 'what services run on nas')).sentence).toBe('what services run on laptop');
+  expect((await readOnNamedMesh('what about attic?', 'show the alerts on nas')).sentence).toBe('show the alerts on attic');
+});
+
 test('no sentence of the blind sets gets a wrong plan', async () => {
   const wrong = [];
   for (const one of [1, 2, 3, 4].flatMap((set) => blindSentences(`typed-${set}`)))
