@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Host } from '../lab/host/host.ts';
 import { startPacedModel } from '../stage/models.ts';
+import { APP_USE } from './app.ts';
 import { type FeatureUse, PIS, USB_DISK, robonet, sh } from './mesh.ts';
 
 export const SECRET = 'correct horse';
@@ -145,4 +146,5 @@ export const FEATURE_USES: readonly FeatureUse[] = [
       await robonet(host, 'voice audit');
     },
   },
+  APP_USE,
 ];
