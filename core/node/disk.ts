@@ -163,6 +163,13 @@ export function attempt<T>(verb: 'read' | 'write', path: string, action: () => T
   }
 }
 
+const REFUSALS: Readonly<Partial<Record<string, string>>> = { ENOSPC: 'is full', EDQUOT: 'is full', EROFS: 'is read-only' };
+
+/** Why a disk refused a write, as in "the disk is full"; undefined for any other error. */
+export function diskRefusalOf(error: unknown): string | undefined {
+  return error instanceof Error && 'code' in error ? REFUSALS[String(error.code)] : undefined;
+}
+
 function faultFor(verb: 'read' | 'write', code: string): FaultCode {
   if (code === 'ENOSPC' || code === 'EDQUOT') return 'RN-MESH-106';
   if (code === 'ELOOP' || code === 'ENOTDIR' || code === 'EISDIR') return 'RN-MESH-101';

@@ -7,6 +7,7 @@ import { localFault } from '#agent/features/objects/transfer.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ifExists } from './backup-folder.ts';
+import { diskRefusalOf } from '#core/node/disk.ts';
 import { errors } from './errors.ts';
 
 /** By convention, only mount points are in these folders. */
@@ -82,7 +83,6 @@ export async function lockFolder(path: string): Promise<() => void> {
 /** An error of the backup's disk ends the run, because it would repeat for every object. */
 export function diskFault(error: unknown, folder: string): unknown {
   if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
-  const states: Partial<Record<string, string>> = { ENOSPC: 'is full', EDQUOT: 'is full', EROFS: 'is read-only' };
-  const state = states[(error as NodeJS.ErrnoException).code ?? ''];
+  const state = diskRefusalOf(error);
   return new Fault(errors['RN-BACKUP-002'], state === undefined ? messageOf(localFault(error)) : `the disk of ${folder} ${state}`, { cause: error });
 }

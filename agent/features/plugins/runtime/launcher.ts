@@ -102,14 +102,19 @@ export class Launcher {
 
   #copy({ name, files, stateFolder }: Workload): string {
     const folder = mkdtempSync(join(this.#folder, `${name}-`));
-    chmodSync(folder, 0o755);
-    for (const [file, bytes] of files) {
-      writeFileSync(join(folder, file), bytes);
-      chmodSync(join(folder, file), 0o555);
-    }
-    if (stateFolder !== undefined) {
-      mkdirSync(stateFolder, { recursive: true, mode: 0o700 });
-      chmodSync(stateFolder, 0o777);
+    try {
+      chmodSync(folder, 0o755);
+      for (const [file, bytes] of files) {
+        writeFileSync(join(folder, file), bytes);
+        chmodSync(join(folder, file), 0o555);
+      }
+      if (stateFolder !== undefined) {
+        mkdirSync(stateFolder, { recursive: true, mode: 0o700 });
+        chmodSync(stateFolder, 0o777);
+      }
+    } catch (error) {
+      rmSync(folder, { recursive: true, force: true });
+      throw error;
     }
     return folder;
   }

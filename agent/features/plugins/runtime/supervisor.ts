@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { diskRefusalOf } from '#core/node/disk.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -131,7 +132,10 @@ export class Supervisor {
       this.#record('PLUGIN_STARTED', 'info', `${name} ${version} started at ${describeTier(tier)} in ${(performance.now() - startedAt).toFixed(0)} ms`);
     } catch (error) {
       if (signal.aborted) return;
-      if (isFault(error)) this.#refuse(error);
+      // Crashes disable a plugin on every node, so this node's disk must not count as one.
+      const refusal = diskRefusalOf(error);
+      if (refusal !== undefined) this.#refuse(`the disk ${refusal}`);
+      else if (isFault(error)) this.#refuse(error);
       else this.#onCrash(`it did not start: ${messageOf(error)}`);
     }
   }
