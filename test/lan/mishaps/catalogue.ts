@@ -131,11 +131,12 @@ export const MISHAPS: readonly Mishap[] = [
     name: 'disk unmounted',
     victim: ({ pis }) => pis[0]!,
     strike: async (victim) => {
-      await sh(victim, `systemctl stop robonet; umount ${USB_DISK}; systemctl start --no-block robonet`);
+      await sh(victim, 'systemctl mask mnt-usb.mount');
+      await victim.reboot();
       const end = async (): Promise<void> => {
-        if (victim.isOn) await sh(victim, `mountpoint -q ${USB_DISK} || { [ -z "$(ls -A ${USB_DISK})" ] && mount ${USB_DISK}; }`);
+        await sh(victim, `systemctl unmask mnt-usb.mount; [ -z "$(ls -A ${USB_DISK})" ]; mount ${USB_DISK}`);
       };
-      return { text: 'USB disk not mounted', cause: /mount|missing/, advice: /mount|plug|connect/i, end };
+      return { text: 'USB disk absent at boot', cause: /mount|missing/, advice: /mount|plug|connect/i, end };
     },
   },
   wrongClock('clock at 1970', () => DAY - Date.now()),

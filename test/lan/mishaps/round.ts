@@ -1,4 +1,5 @@
 /** One round of the mishap suite: two mishaps, the owner's look at `status`, the cure, and the proof that nothing was lost. */
+import { expect } from 'vitest';
 import { createClient } from '#agent/api/client.ts';
 import { type Rng, createRng } from '#core/random/random.ts';
 import type { Host } from '../lab/host/host.ts';
@@ -125,6 +126,7 @@ export class MishapRounds {
     await waitFor('the next steps clear every problem', { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
       const problems = await this.#problems();
       for (const problem of problems) {
+        expect(problem.code, 'a mishap on one node must not disable a plugin everywhere').not.toBe('PLUGIN_DISABLED');
         const key = `${problem.node} ${problem.code} ${problem.next}`;
         if (!dueAt.has(key)) dueAt.set(key, performance.now() + PATIENCE_MS);
         if (performance.now() < dueAt.get(key)!) continue;
