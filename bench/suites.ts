@@ -43,6 +43,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   plugins: async (options) => (await import('./plugins/run.ts')).run(options),
   failover: async (options) => (await import('./failover/run.ts')).run(options),
   ingress: async (options) => (await import('./ingress/run.ts')).run(options),
+  'ingress-fencing': async (options) => (await import('./ingress/run.ts')).runFencing(options),
   workflows: async (options) => (await import('./workflows/run.ts')).run(options),
   pools: async (options) => (await import('./pools/run.ts')).run(options),
   objects: async (options) => (await import('./objects/run.ts')).runThroughput(options),

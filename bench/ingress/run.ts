@@ -3,6 +3,7 @@ import { measuredInLab } from '#bench/in-lab.ts';
 import { median } from '#bench/statistics.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import { condaProgram } from '#scripts/toolchain/conda.ts';
+import type { Fencing } from './fencing.ts';
 import type { Figures } from './inside.ts';
 
 const PARTS = ['throughput', 'load', 'takeover'];
@@ -27,4 +28,12 @@ export async function run({ brief, rounds, files }: SuiteOptions): Promise<Suite
       ),
   ];
   return { figures, table: lines.join('\n') };
+}
+
+export async function runFencing({ brief }: SuiteOptions): Promise<SuiteResult> {
+  const figures = (await measuredInLab('bench/ingress/fencing.ts', ...(brief ? ['4', '1'] : ['100', '3']))) as Fencing;
+  const { faults, overlaps, gapsMs } = figures;
+  const counts = Object.entries(faults).map(([kind, count]) => `${kind} ${String(count)}`);
+  const takeovers = `${String(gapsMs.length)} takeovers, shortest gap ${String(Math.min(...gapsMs))} ms`;
+  return { figures, table: `Two holders of one address: ${String(overlaps)} times (${counts.join(', ')}); ${takeovers}` };
 }
