@@ -2,14 +2,17 @@
 import { Agent, type ClientRequest, createServer, type IncomingMessage, request as send, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { BackendConnections } from './backend-connections.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool, Target } from './pool.ts';
 import { clientOf, limitConnect, splice } from './port-proxy.ts';
+import type { ResponseHead } from './response-parser.ts';
 
 const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'proxy-authenticate', 'proxy-authorization', 'te', 'upgrade', 'expect']);
 /** A client must not choose what the backend takes for its address. Some servers read `_` as `-`. */
 const FORWARDING = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/;
 const FRAMING = new Set(['host', 'content-length', 'transfer-encoding']);
+const TRANSFER_ENCODING = /^transfer-encoding$/;
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 type Refuse = (status: number, text: string) => void;
@@ -17,14 +20,20 @@ type Refuse = (status: number, text: string) => void;
 export class HttpProxy {
   readonly #find: (host: string) => Pool | undefined;
   readonly #server: Server;
-  readonly #reused = new Agent({ keepAlive: true, timeout: 30_000 });
+  readonly #reused = new BackendConnections();
   /** A request that cannot be repeated gets a new connection, which shows that the backend is alive before anything is sent. */
   readonly #fresh = new Agent({ keepAlive: false });
 
   constructor(find: (host: string) => Pool | undefined) {
     this.#find = find;
     const shouldUpgradeCallback = (request: IncomingMessage): boolean => !hasBody(request) && request.headers.upgrade !== 'h2c';
-    this.#server = createServer({ requestTimeout: 0, headersTimeout: 30_000, keepAliveTimeout: 95_000, maxHeaderSize: 65_536, shouldUpgradeCallback });
+    this.#server = createServer({
+      requestTimeout: 0,
+      headersTimeout: 30_000,
+      keepAliveTimeout: 95_000,
+      maxHeaderSize: LIMITS.headerBytesMax,
+      shouldUpgradeCallback,
+    });
     this.#server.on('request', (request, response) => this.#onRequest(request, response));
     this.#server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket as Socket, head));
     // Starts the checks of `headersTimeout`. The connections come from other listeners.
@@ -39,7 +48,7 @@ export class HttpProxy {
   close(): void {
     this.#server.closeAllConnections();
     this.#server.close();
-    this.#reused.destroy();
+    this.#reused.close();
     this.#fresh.destroy();
   }
 
@@ -66,45 +75,73 @@ export class HttpProxy {
       const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff', ...(status === 503 && { 'retry-after': '5' }) };
       response.writeHead(status, STATUS_CODES[status], headers).end(`${text}\n`);
     };
-    this.#route(request, refuse, (pool, target) => this.#forward(pool, target, request, response, refuse));
+    if (SAFE_METHODS.has(request.method ?? '') && !hasBody(request))
+      this.#route(request, refuse, (pool, target) => this.#forwardRepeatable(pool, target, request, response, refuse));
+    else this.#route(request, refuse, (pool, target) => this.#forwardOnce(pool, target, request, response, refuse));
   }
 
-  #forward(pool: Pool, target: Target, request: IncomingMessage, response: ServerResponse, refuse: Refuse): Promise<Outcome> {
+  #forwardRepeatable(pool: Pool, { node, host, http = 80 }: Target, request: IncomingMessage, response: ServerResponse, refuse: Refuse): Promise<Outcome> {
     return new Promise((resolve) => {
-      const isSafe = SAFE_METHODS.has(request.method ?? '') && !hasBody(request);
-      const upstream = open(request, target, isSafe ? this.#reused : this.#fresh, isSafe || hasBody(request) ? [] : ['Content-Length', '0']);
+      const { method = '', url = '' } = request;
+      // The server's parser has refused line breaks and other control characters in all of these.
+      const text = headOf(`${method} ${url} HTTP/1.1`, headersFor(request, ['Connection', 'keep-alive']));
+      const exchange = this.#reused.send(host, http, method, text, {
+        onPart: ({ head, body, isLast }) => {
+          if (isLast) release();
+          if (head !== undefined) {
+            resolve(null);
+            if (!relayHead(head, response, refuse, exchange.abort)) return false;
+          }
+          if (isLast) response.end(body);
+          else if (body === undefined) {
+            if (head !== undefined) response.flushHeaders();
+          } else if (!response.write(body)) {
+            response.once('drain', exchange.resume);
+            return false;
+          }
+          return true;
+        },
+        onError: (error, wasIdle) => {
+          release();
+          request.off('close', exchange.abort);
+          if (response.headersSent && !response.writableEnded) response.destroy();
+          resolve(request.destroyed ? null : wasIdle ? 'again' : error);
+        },
+      });
+      const release = pool.track(node, exchange.abort);
+      // Unlike the response, the request also closes if it was pipelined behind another.
+      request.on('close', exchange.abort);
+    });
+  }
+
+  #forwardOnce(pool: Pool, target: Target, request: IncomingMessage, response: ServerResponse, refuse: Refuse): Promise<Outcome> {
+    return new Promise((resolve) => {
+      const upstream = open(request, target, this.#fresh, hasBody(request) ? [] : ['Content-Length', '0']);
       let [isSent, isAnswered] = [false, false];
       const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
       const release = pool.track(target.node, abort);
       const onClientGone = (): void => (response.writableFinished && request.complete ? undefined : abort());
       response.once('close', onClientGone);
       upstream.once('close', release);
-      if (isSafe) upstream.end();
-      else
-        upstream.once('socket', (socket) =>
-          socket.once('connect', () => {
-            isSent = true;
-            request.pipe(upstream);
-          }),
-        );
+      upstream.once('socket', (socket) =>
+        socket.once('connect', () => {
+          isSent = true;
+          request.pipe(upstream);
+        }),
+      );
       upstream.on('error', (error) => {
         // A backend may refuse an upload and close the connection. Its response still counts.
         if (isAnswered) return void request.unpipe().resume();
         response.off('close', onClientGone);
         if (response.destroyed) return resolve(null);
-        if (!isSent) return resolve(upstream.reusedSocket && 'code' in error ? 'again' : error);
+        if (!isSent) return resolve(error);
         refuse(502, `the replica failed while it had this request, which was not repeated: ${error.message}`);
         resolve(null);
       });
       upstream.once('response', (answer) => {
         isAnswered = true;
         resolve(null);
-        try {
-          response.writeHead(answer.statusCode ?? 502, answer.statusMessage, endToEnd(answer, /^transfer-encoding$/));
-        } catch {
-          abort();
-          return refuse(502, 'the replica sent an invalid response');
-        }
+        if (!relayHead(answer, response, refuse, abort)) return;
         if (answer.headers['content-length'] === undefined) response.flushHeaders();
         answer.on('error', () => response.destroy()).pipe(response);
       });
@@ -125,14 +162,14 @@ export class HttpProxy {
       return new Promise((resolve) => {
         upstream.on('error', resolve);
         upstream.once('upgrade', (answer, backend, rest) => {
-          client.off('close', abort).write(headOf(answer, answer.rawHeaders), 'latin1');
+          client.off('close', abort).write(headOf(statusLine(answer), answer.rawHeaders), 'latin1');
           client.write(rest);
           backend.write(head);
           splice(pool, target.node, client, backend);
           resolve(null);
         });
         upstream.once('response', (answer) => {
-          client.write(headOf(answer, [...endToEnd(answer, /^transfer-encoding$/), 'Connection', 'close']), 'latin1');
+          client.write(headOf(statusLine(answer), [...endToEnd(answer.rawHeaders, TRANSFER_ENCODING), 'Connection', 'close']), 'latin1');
           answer.on('error', () => client.destroy()).pipe(client.resume());
           resolve(null);
         });
@@ -146,25 +183,52 @@ function hasBody({ headers }: IncomingMessage): boolean {
 }
 
 function open(request: IncomingMessage, { host, http: port }: Target, agent: Agent, extra: readonly string[]): ClientRequest {
-  const { method, url: path, socket } = request;
-  const [client, scheme] = [clientOf(socket), 'encrypted' in socket ? 'https' : 'http'];
-  const forwarded = ['X-Forwarded-For', client, 'X-Real-IP', client, 'X-Forwarded-Proto', scheme, 'X-Forwarded-Host', request.headers.host ?? ''];
-  const upstream = send({ host, port, method, path, agent, maxHeaderSize: 65_536, headers: [...endToEnd(request, FORWARDING), ...forwarded, ...extra] });
+  const { method, url: path } = request;
+  const upstream = send({ host, port, method, path, agent, maxHeaderSize: LIMITS.headerBytesMax, headers: headersFor(request, extra) });
   return upstream.once('socket', (backend) => limitConnect(backend, LIMITS.connectMs));
 }
 
-/** Names and values in turn, as `rawHeaders` has them. */
-function endToEnd({ rawHeaders, headers }: IncomingMessage, dropped: RegExp): string[] {
-  const named = headers.connection?.toLowerCase().split(/\s*,\s*/) ?? [];
-  const kept: string[] = [];
-  for (let at = 0; at < rawHeaders.length; at += 2) {
-    const name = rawHeaders[at] ?? '';
-    const key = name.toLowerCase();
-    if (!HOP_BY_HOP.has(key) && !dropped.test(key) && (FRAMING.has(key) || !named.includes(key))) kept.push(name, rawHeaders[at + 1] ?? '');
-  }
+function headersFor({ socket, headers, rawHeaders }: IncomingMessage, extra: readonly string[]): string[] {
+  const client = clientOf(socket);
+  const scheme = 'encrypted' in socket ? 'https' : 'http';
+  const kept = endToEnd(rawHeaders, FORWARDING);
+  kept.push('X-Forwarded-For', client, 'X-Real-IP', client, 'X-Forwarded-Proto', scheme, 'X-Forwarded-Host', headers.host ?? '', ...extra);
   return kept;
 }
 
-function headOf({ statusCode, statusMessage = '' }: IncomingMessage, headers: readonly string[]): string {
-  return `HTTP/1.1 ${String(statusCode)} ${statusMessage}\r\n${headers.map((part, at) => part + (at % 2 === 0 ? ': ' : '\r\n')).join('')}\r\n`;
+/** False if the head is invalid. The client then has a 502. */
+function relayHead({ statusCode = 502, statusMessage, rawHeaders }: ResponseHead, response: ServerResponse, refuse: Refuse, abort: () => void): boolean {
+  try {
+    if (statusCode < 200) throw new Error('the client asked for no upgrade');
+    response.writeHead(statusCode, statusMessage, endToEnd(rawHeaders, TRANSFER_ENCODING));
+    return true;
+  } catch {
+    abort();
+    refuse(502, 'the replica sent an invalid response');
+    return false;
+  }
+}
+
+/** Takes and returns names and values in turn. */
+function endToEnd(headers: readonly string[], dropped: RegExp): string[] {
+  const kept: string[] = [];
+  let named = '';
+  for (let at = 0; at < headers.length; at += 2) {
+    const name = headers[at] ?? '';
+    const value = headers[at + 1] ?? '';
+    const key = name.toLowerCase();
+    if (key === 'connection' && value !== 'keep-alive') named += `,${value}`;
+    if (!HOP_BY_HOP.has(key) && !dropped.test(key)) kept.push(name, value);
+  }
+  if (named === '') return kept;
+  const options = new Set(named.split(',').map((each) => each.trim().toLowerCase())).difference(FRAMING);
+  return kept.filter((_, at) => !options.has(kept[at - (at % 2)]?.toLowerCase() ?? ''));
+}
+
+const statusLine = ({ statusCode, statusMessage = '' }: ResponseHead): string => `HTTP/1.1 ${String(statusCode)} ${statusMessage}`;
+
+function headOf(firstLine: string, headers: readonly string[]): string {
+  let text = firstLine;
+  for (let at = 0; at < headers.length; at += 2) text += `\r\n${headers[at] ?? ''}: ${headers[at + 1] ?? ''}`;
+  return `${text}\r\n\r\n`;
 }

@@ -13,6 +13,8 @@ export const INGRESS_LIMITS = {
   drainMs: 10 * SECOND,
   /** For each listener. Each connection takes two of the agent's 8,192 descriptors. */
   connectionsMax: 1_024,
+  /** Of a request or a response. */
+  headerBytesMax: 65_536,
   udpFlowsMax: 512,
   udpIdleMs: 30 * SECOND,
   /** How often a proxy checks that it can reach the backends. */

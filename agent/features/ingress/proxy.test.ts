@@ -1,8 +1,9 @@
+import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { HttpProxy } from './http-proxy.ts';
 import { Pool } from './pool.ts';
@@ -33,7 +34,7 @@ async function proxyFor(servers, isLocal) {
     const [response] = await once(open(options).end(body), 'response');
     return `${response.statusCode} ${await text(response)}`;
   };
-  return { pool, open, ask };
+  return { pool, port, open, ask };
 }
 
 test('an upload arrives whole, with forwarded headers that the client cannot choose', async () => {
@@ -95,6 +96,87 @@ test('a response streams, and a drain waits for it while new requests go elsewhe
   held.end();
   await drain;
   expect(pool.isIdle).toBe(true);
+});
+
+/** Answers each request with the text that `reply` gives for its path. A text that ends in `<close>` closes the connection. */
+function rawBackend(reply) {
+  const server = createTcpServer((socket) => {
+    server.connectionCount += 1;
+    socket.on('error', () => undefined);
+    socket.on('data', (bytes) => {
+      const [answer, close] = reply(String(bytes).split(' ')[1]).split('<close>');
+      socket[close === undefined ? 'write' : 'end'](answer);
+    });
+  });
+  return Object.assign(server, { connectionCount: 0 });
+}
+
+const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok';
+const MANY_HEADERS = Array.from({ length: 70 }, (_, index) => `Set-Cookie: c${index}=1\r\n`).join('');
+
+test.each([
+  ['a length', 'GET', OK, '200 ok', 1],
+  ['chunks and a trailer', 'GET', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n1\r\nb\r\n0\r\nSum: 1\r\n\r\n', '200 ab', 1],
+  ['no length', 'GET', 'HTTP/1.0 200 OK\r\n\r\nall<close>', '200 all', 2],
+  ['Connection: close', 'GET', OK.replace('\r\n', '\r\nConnection: close\r\n'), '200 ok', 2],
+  ['a length but no body', 'HEAD', 'HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n', '200 ', 1],
+  ['status 304 and a length', 'GET', 'HTTP/1.1 304 Not Modified\r\nContent-Length: 9\r\n\r\n', '304 ', 1],
+  ['interim responses', 'GET', `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n${OK}`, '200 ok', 1],
+  ['a second response', 'GET', OK + OK.replace('ok', 'no'), '200 ok', 2],
+  ['the start of a second response', 'GET', `${OK}HTTP/1.1 500 `, '200 ok', 2],
+  ['a body after HEAD', 'HEAD', OK, '200 ', 2],
+  ['an upgrade that nobody asked for', 'GET', 'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n', /^502/, 2],
+  ['an invalid status', 'GET', OK.replace('200', '099'), /^502/, 1],
+  ['two lengths', 'GET', OK.replace('\r\n', '\r\nContent-Length: 1\r\n'), /^503.*invalid response/, 2],
+  ['too long a header', 'GET', OK.replace('\r\n', `\r\nA: ${'a'.repeat(70_000)}\r\n`), /^503.*invalid response/, 2],
+  ['another protocol', 'GET', 'SSH-2.0-OpenSSH\r\n', /^503.*invalid response/, 2],
+])('a response with %s does not disturb the next one', async (_, method, response, expected, connections) => {
+  const backend = rawBackend((path) => (path === '/next' ? OK : response));
+  const { ask, pool } = await proxyFor([backend]);
+  expect(await ask({ method })).toMatch(expected);
+  expect([await ask({ path: '/next' }), backend.connectionCount, pool.isIdle]).toEqual(['200 ok', connections, true]);
+});
+
+test('a GET keeps its end-to-end headers in both directions, and a truncated response fails', async () => {
+  const echo = await proxyFor([createServer((got, response) => response.end(JSON.stringify(got.headers)))]);
+  const headers = { connection: 'Private, Host', private: '1', x_real_ip: '8.8.8.8', cookie: 'a=1' };
+  const forwarded = { 'x-forwarded-for': '127.0.0.1', 'x-real-ip': '127.0.0.1', 'x-forwarded-proto': 'http', 'x-forwarded-host': 'Web.local:80' };
+  expect(JSON.parse((await echo.ask({ headers })).slice(4))).toEqual({ host: 'Web.local:80', cookie: 'a=1', connection: 'keep-alive', ...forwarded });
+  const cut = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n<close>';
+  const { open, ask } = await proxyFor([rawBackend((path) => (path === '/cut' ? cut : OK.replace('\r\n', `\r\n${MANY_HEADERS}`)))]);
+  for (let count = 0; count < 2; count += 1) expect((await once(open().end(), 'response'))[0].headers['set-cookie']).toHaveLength(70);
+  await expect(ask({ path: '/cut' })).rejects.toThrow(/aborted|hang up/);
+});
+
+test('control characters in a request reach no backend', async () => {
+  const backend = rawBackend(() => OK);
+  const { port } = await proxyFor([backend]);
+  const sendRaw = (path, value) => text(connect(port, '127.0.0.1').end(`GET ${path} HTTP/1.1\r\nHost: web.local\r\nA: ${value}\r\n\r\n`));
+  for (const character of '\0\t\n\v\f\r\x1b\x7f') expect(await sendRaw(`/a${character}b`, 'a')).toMatch(/^HTTP\/1.1 400/);
+  for (const character of '\0\n\v\f\r\x1b\x7f') expect(await sendRaw('/', `a${character}b`)).toMatch(/^HTTP\/1.1 400/);
+  expect(backend.connectionCount).toBe(0);
+});
+
+test('a GET is repeated on the same replica if that closes an idle connection', async () => {
+  let count = 0;
+  const { ask, pool } = await proxyFor([rawBackend(() => ((count += 1) === 2 ? '<close>' : OK))]);
+  expect([await ask(), await ask(), pool.failureCount]).toEqual(['200 ok', '200 ok', 0]);
+});
+
+test('downloads arrive whole at the speed of their clients, and end with them', async () => {
+  const body = randomBytes(24e6);
+  const sending = [];
+  const { open, pool, port } = await proxyFor([createServer((_, response) => sending.push(response.end(body)))]);
+  const [[slow], [fast]] = await Promise.all([once(open().end(), 'response'), once(open().end(), 'response')]);
+  expect((await buffer(fast)).equals(body)).toBe(true);
+  expect(pool.isIdle).toBe(false);
+  expect((await buffer(slow)).equals(body)).toBe(true);
+  const pipelining = connect(port, '127.0.0.1');
+  pipelining.write('GET / HTTP/1.1\r\nHost: web.local\r\n\r\n'.repeat(2));
+  await expect.poll(() => sending.length).toBe(4);
+  pipelining.destroy();
+  await expect.poll(() => pool.isIdle).toBe(true);
+  expect(pool.failureCount).toBe(0);
 });
 
 test('a WebSocket upgrade carries bytes both ways', async () => {

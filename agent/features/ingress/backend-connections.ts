@@ -1,0 +1,120 @@
+/** Persistent connections to backends, for requests without a body. Each carries one request at a time. */
+import { connect, type Socket } from 'node:net';
+import { SECOND } from '#core/time/time.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { limitConnect } from './port-proxy.ts';
+import { ResponseParser, type ResponsePart } from './response-parser.ts';
+
+const IDLE_MS = 30 * SECOND;
+/** For each backend. */
+const IDLE_MAX = 256;
+/** Every read is parsed before the next one, so all connections share this. */
+const readBuffer = Buffer.allocUnsafe(65_536);
+
+/** Gets parts up to the last one, or up to an error. */
+export interface Receiver {
+  /** False pauses the connection until `resume`. */
+  onPart(part: ResponsePart): boolean;
+  /** `wasIdle`: the backend may have closed the connection before the request, which says nothing about its health. */
+  onError(error: Error, wasIdle: boolean): void;
+}
+
+/** Its methods do nothing once the response has ended or failed. */
+export interface Exchange {
+  readonly resume: () => void;
+  readonly abort: () => void;
+}
+
+export class BackendConnections {
+  /** By host and port. The most recently used is last. */
+  readonly #idle = new Map<string, Connection[]>();
+  readonly #sockets = new Set<Socket>();
+
+  /** `head` is the whole request. */
+  send(host: string, port: number, method: string, head: string, receiver: Receiver): Exchange {
+    const key = `${host} ${String(port)}`;
+    const idle = this.#idle.get(key)?.pop();
+    return (idle ?? this.#open(key, host, port)).send(method, head, receiver, idle !== undefined);
+  }
+
+  close(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #open(key: string, host: string, port: number): Connection {
+    const connection = new Connection(host, port, () => {
+      const idle = this.#idle.get(key) ?? [];
+      if (idle.length >= IDLE_MAX) connection.socket.destroy();
+      else if (idle.push(connection) === 1) this.#idle.set(key, idle);
+    });
+    this.#sockets.add(connection.socket);
+    connection.socket.once('close', () => {
+      this.#sockets.delete(connection.socket);
+      const idle = this.#idle.get(key)?.filter((each) => each !== connection) ?? [];
+      if (idle.length > 0) this.#idle.set(key, idle);
+      else this.#idle.delete(key);
+    });
+    return connection;
+  }
+}
+
+class Connection {
+  readonly socket: Socket;
+  readonly #parser = new ResponseParser(LIMITS.headerBytesMax);
+  readonly #onIdle: () => void;
+  #receiver: Receiver | undefined;
+  #wasIdle = false;
+
+  constructor(host: string, port: number, onIdle: () => void) {
+    this.#onIdle = onIdle;
+    const onread = { buffer: readBuffer, callback: (size: number) => this.#read(readBuffer.subarray(0, size)) };
+    this.socket = connect({ host, port, onread, noDelay: true, keepAlive: true, keepAliveInitialDelay: SECOND, timeout: IDLE_MS });
+    limitConnect(this.socket, LIMITS.connectMs);
+    this.socket
+      .on('timeout', () => this.#receiver ?? this.socket.destroy())
+      .on('end', () => this.#read(null))
+      .on('error', (error) => this.#fail(error, this.#wasIdle))
+      .on('close', () => {
+        this.#fail(new Error('it closed the connection'), this.#wasIdle);
+        this.#parser.close();
+      });
+  }
+
+  send(method: string, head: string, receiver: Receiver, wasIdle: boolean): Exchange {
+    this.#receiver = receiver;
+    this.#wasIdle = wasIdle;
+    this.#parser.expect(method);
+    this.socket.write(head, 'latin1');
+    return {
+      resume: () => void (this.#receiver === receiver && this.socket.resume()),
+      abort: () => void (this.#receiver === receiver && this.#fail(new Error('the connection was lost'), false)),
+    };
+  }
+
+  /** Returns whether to go on reading. */
+  #read(bytes: Buffer | null): boolean {
+    const receiver = this.#receiver;
+    if (receiver === undefined || this.socket.destroyed) {
+      this.socket.destroy();
+      return false;
+    }
+    const part = this.#parser.read(bytes);
+    if (part instanceof Error) {
+      this.#fail(part, this.#wasIdle);
+      return false;
+    }
+    if (!part.isLast) return receiver.onPart(part);
+    this.#receiver = undefined;
+    if (this.#parser.isReusable) this.#onIdle();
+    else this.socket.destroy();
+    receiver.onPart(part);
+    return true;
+  }
+
+  #fail(error: Error, wasIdle: boolean): void {
+    const receiver = this.#receiver;
+    this.#receiver = undefined;
+    this.socket.destroy();
+    receiver?.onError(error, wasIdle);
+  }
+}
