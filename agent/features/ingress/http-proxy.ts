@@ -221,7 +221,8 @@ function endToEnd(headers: readonly string[], dropped: RegExp): string[] {
     if (!HOP_BY_HOP.has(key) && !dropped.test(key)) kept.push(name, value);
   }
   if (named === '') return kept;
-  const options = new Set(named.split(',').map((each) => each.trim().toLowerCase())).difference(FRAMING);
+  const options = new Set(named.split(',').map((each) => each.trim().toLowerCase()));
+  for (const name of FRAMING) options.delete(name);
   return kept.filter((_, at) => !options.has(kept[at - (at % 2)]?.toLowerCase() ?? ''));
 }
 
