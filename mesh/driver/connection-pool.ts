@@ -1,12 +1,13 @@
 /** The node's connections by number: accepted, dialled and being dialled. Converts transport events to swarm inputs, without interpreting the bytes. */
 import { isFault } from '#core/errors/fault.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
+import { probePort } from '#mesh/transport/probe.ts';
 import type { Address, Connection, ConnectionEvents, Dialling, Listener, Transport } from '#mesh/transport/transport.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import { NeighbourTable } from './neighbour-table.ts';
 import type { OperatorGateway } from './operator/gateway.ts';
 import { hasPreface, PREFACE } from './operator/protocol.ts';
-import { giveReason, type OfflineReason, type PortAnswer, probePort, SILENT_CLIENT_MS } from './port-probe.ts';
+import { giveReason, type OfflineReason, type PortAnswer, probeMemberPort, SILENT_CLIENT_MS } from './port-probe.ts';
 
 /**
  * Accepted connections are numbered upwards from 1; dials bring the swarm's own, negative numbers.
@@ -68,21 +69,12 @@ export class ConnectionPool {
   }
 
   /** Whether the address accepts a connection. Nothing is sent. */
-  probe(address: Address): Promise<boolean> {
-    return new Promise((resolve) => {
-      const finish = (connection?: Connection): void => {
-        clearTimeout(timer);
-        if (connection === undefined) dialling.cancel();
-        else connection.destroy();
-        resolve(connection !== undefined);
-      };
-      const timer = setTimeout(finish, LIMITS.dialMsMax);
-      const dialling = this.#transport.dial(address, { connected: finish, failed: () => finish() });
-    });
+  async probe(address: Address): Promise<boolean> {
+    return (await probePort(address, { transport: this.#transport, connectMs: LIMITS.dialMsMax })).kind === 'open';
   }
 
   probePort(address: Address): Promise<PortAnswer> {
-    return probePort(this.#transport, address);
+    return probeMemberPort(this.#transport, address);
   }
 
   /** Write; what the transport could not take yet is reported to the swarm. */

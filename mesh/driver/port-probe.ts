@@ -3,6 +3,7 @@
  * to a client that stays silent. The line is not authenticated: it words a problem and decides nothing.
  */
 import type { Millis } from '#core/time/time.ts';
+import { probePort } from '#mesh/transport/probe.ts';
 import type { Address, Connection, Transport } from '#mesh/transport/transport.ts';
 
 const REASONS = ['disk-full', 'disk-read-only'] as const;
@@ -22,26 +23,8 @@ export function giveReason(connection: Connection, reason: OfflineReason): void 
   connection.end();
 }
 
-export function probePort(transport: Transport, address: Address): Promise<PortAnswer> {
-  return new Promise((resolve) => {
-    let open: Connection | undefined;
-    const finish = (answer: PortAnswer): void => {
-      clearTimeout(timer);
-      resolve(answer);
-      if (open === undefined) dialling.cancel();
-      else open.destroy();
-    };
-    const timer = setTimeout(() => finish(open === undefined ? 'unreachable' : 'open'), PROBE_MS);
-    const dialling = transport.dial(address, {
-      connected: (connection) => {
-        open = connection;
-        connection.listen({
-          bytes: (chunk) => finish(REASONS.find((reason) => Buffer.from(lineOf(reason)).equals(chunk)) ?? 'open'),
-          drained: () => undefined,
-          closed: () => resolve('open'),
-        });
-      },
-      failed: (why) => finish(why === 'ECONNREFUSED' ? 'closed' : 'unreachable'),
-    });
-  });
+export async function probeMemberPort(transport: Transport, address: Address): Promise<PortAnswer> {
+  const result = await probePort(address, { transport, connectMs: PROBE_MS, greetingMs: PROBE_MS });
+  if (result.kind === 'open') return REASONS.find((reason) => lineOf(reason) === result.greeting) ?? 'open';
+  return result.kind === 'refused' ? 'closed' : 'unreachable';
 }

@@ -80,7 +80,7 @@ test('a healthy replica that refuses the proxy is reported after two checks, unt
   expect(await check()).toBeUndefined();
   backend.close();
   expect(await ask()).toMatch(/^503/);
-  expect([await check(), await check()]).toEqual([undefined, expect.stringContaining('n0: connect ECONNREFUSED')]);
+  expect([await check(), await check()]).toEqual([undefined, expect.stringMatching(/^n0, port \d+: connection refused$/)]);
   pool.update({ ...pool.publication, backends: [{ node: 'n0', state: 'healthy', http: await listen(createServer()) }] });
   expect(await check()).toBeUndefined();
 });

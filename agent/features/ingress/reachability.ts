@@ -1,10 +1,7 @@
 /** Finds names whose backends count as healthy but refuse this proxy, as one that listens only on loopback or behind a firewall does. */
-import { once } from 'node:events';
-import { connect } from 'node:net';
-import { messageOf } from '#core/node/command-line/report.ts';
+import { describeFailure, probePort } from '#mesh/transport/probe.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Network, Pool } from './pool.ts';
-import { limitConnect } from './port-proxy.ts';
 
 interface Result {
   /** What was probed. A success stands until that changes or a client's request fails. */
@@ -46,16 +43,7 @@ export class Reachability {
 
   async #probe(node: string, port: number): Promise<string | undefined> {
     const host = this.#network.hostOf(node);
-    if (!host) return `${this.#network.nameOf(node)}: its address is unknown`;
-    const socket = connect({ host, port });
-    limitConnect(socket, LIMITS.connectMs);
-    try {
-      await once(socket, 'connect');
-      return undefined;
-    } catch (error) {
-      return `${this.#network.nameOf(node)}: ${messageOf(error)}`;
-    } finally {
-      socket.destroy();
-    }
+    const why = host ? describeFailure(await probePort({ host, port }, { connectMs: LIMITS.connectMs })) : 'its address is unknown';
+    return why === null ? undefined : `${this.#network.nameOf(node)}, port ${String(port)}: ${why}`;
   }
 }

@@ -1,8 +1,7 @@
 /** Health checks. They connect only to this machine's loopback address. */
-import { once } from 'node:events';
 import { get } from 'node:http';
-import { connect } from 'node:net';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { describeFailure, probePort } from '#mesh/transport/probe.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Assignment } from './records.ts';
@@ -14,7 +13,7 @@ const OUTPUT_CHARACTERS_MAX = 200;
 export async function probe(assignment: Assignment, supervisor: Supervisor, readSecrets: () => Promise<Record<string, string>>): Promise<string | null> {
   const { port, health, healthCommand } = assignment.spec;
   if (port !== undefined) {
-    const failure = await probePort(port, health);
+    const failure = await checkPort(port, health);
     if (failure !== null) return failure;
     if (!(await supervisor.ownsPort(assignment.name, port))) return `another program listens on port ${String(port)}`;
   }
@@ -26,19 +25,19 @@ export async function probe(assignment: Assignment, supervisor: Supervisor, read
   return `the health command ${code === null ? 'did not finish' : `exited with code ${String(code)}`}${shown === '' ? '' : `: ${shown}`}`;
 }
 
-async function probePort(port: number, health: ServiceSpec['health']): Promise<string | null> {
+async function checkPort(port: number, health: ServiceSpec['health']): Promise<string | null> {
+  const silent = (why: string): string => `port ${String(port)} does not respond (${why})`;
+  if (health === undefined) {
+    const why = describeFailure(await probePort({ host: '127.0.0.1', port }, { connectMs: LIMITS.responseMsMax }));
+    return why === null ? null : silent(why);
+  }
   const target = { host: '127.0.0.1', port, signal: AbortSignal.timeout(LIMITS.responseMsMax) };
   try {
-    if (health === undefined) {
-      const socket = connect(target);
-      await once(socket, 'connect').finally(() => socket.destroy());
-      return null;
-    }
     const status = await new Promise<number>((resolve, reject) => {
       get({ ...target, path: health, agent: false }, (response) => resolve(response.resume().statusCode ?? 0)).on('error', reject);
     });
     return status >= 200 && status < 400 ? null : `GET ${health} returned ${String(status)}`;
   } catch (error) {
-    return `port ${String(port)} does not respond (${target.signal.aborted ? 'timeout' : messageOf(error)})`;
+    return silent(target.signal.aborted ? 'timeout' : messageOf(error));
   }
 }

@@ -8,12 +8,14 @@ import { describePrincipal } from '#agent/platform/principal.ts';
 import { findAccount } from '#agent/platform/sandbox/accounts.ts';
 import { driveTerminal, inTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { DAY, HOUR } from '#core/time/time.ts';
+import { DAY, HOUR, SECOND } from '#core/time/time.ts';
+import { probePort } from '#mesh/transport/probe.ts';
 import { errors } from './contract.ts';
 
 const SHELLS_MAX = 16;
 const CONNECTIONS_MAX = 256;
 const SHELL_MS_MAX = 7 * DAY;
+const PROBE_MS = 3 * SECOND;
 
 /** A system account's login shell may be nologin or missing. */
 const LOGIN = `SHELL=$(getent passwd "$USER" | cut -d: -f7)
@@ -60,15 +62,10 @@ export function start(platform: Platform): Service<'terminal'> {
       'terminal.probe': ({ node, port }, { principal, signal }) => platform.as(principal).rpc.call(node, 'terminal.probe', { port }, { signal }),
     },
     rpc: {
-      'terminal.probe': ({ port }, { signal }) => {
+      'terminal.probe': async ({ port }) => {
         admit('connections', CONNECTIONS_MAX);
-        const socket = connectLocally(port, signal);
-        return once(socket, 'connect')
-          .then(
-            () => true,
-            () => false,
-          )
-          .finally(() => socket.destroy());
+        for (const { address: host } of LOOPBACK) if ((await probePort({ host, port }, { connectMs: PROBE_MS })).kind === 'open') return true;
+        return false;
       },
     },
     streams: {

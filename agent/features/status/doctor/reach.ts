@@ -1,5 +1,5 @@
 /** Whether a TCP port answers, and if not how: refused and silent mean different things to the person who must fix it. */
-import { connect } from 'node:net';
+import { probePort } from '#mesh/transport/probe.ts';
 
 export type Reach =
   | { readonly kind: 'open'; readonly tookMs: number }
@@ -8,29 +8,14 @@ export type Reach =
   | { readonly kind: 'unreachable'; readonly why: string };
 
 /** Try to connect once; says nothing to the other side. */
-export function reach(host: string, port: number, waitMs: number): Promise<Reach> {
-  return new Promise((resolve) => {
-    const began = performance.now();
-    const socket = connect({ host, port });
-    const finish = (outcome: Reach): void => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(outcome);
-    };
-    const timer = setTimeout(() => {
-      finish({ kind: 'silent', waitedMs: waitMs });
-    }, waitMs);
-    socket.once('connect', () => {
-      finish({ kind: 'open', tookMs: Math.round((performance.now() - began) * 10) / 10 });
-    });
-    socket.once('error', (error: NodeJS.ErrnoException) => {
-      finish(error.code === 'ECONNREFUSED' ? { kind: 'refused' } : { kind: 'unreachable', why: explain(error) });
-    });
-  });
+export async function reach(host: string, port: number, waitMs: number): Promise<Reach> {
+  const result = await probePort({ host, port }, { connectMs: waitMs });
+  if (result.kind === 'open') return { kind: 'open', tookMs: result.tookMs };
+  return result.kind === 'unreachable' ? { kind: 'unreachable', why: explain(result.code) } : result;
 }
 
-function explain(error: NodeJS.ErrnoException): string {
-  switch (error.code) {
+function explain(code: string): string {
+  switch (code) {
     case 'EHOSTUNREACH':
       return 'no host responds at this address (powered off, or on another network)';
     case 'ENETUNREACH':
@@ -42,6 +27,6 @@ function explain(error: NodeJS.ErrnoException): string {
     case 'EPERM':
       return 'a local firewall rule blocks the connection';
     default:
-      return error.message;
+      return code;
   }
 }
