@@ -138,7 +138,8 @@ const workerEvent = z.union([
   z.object({ kind: z.literal('embeddings'), response: embeddingResponse }),
 ]);
 export type WorkerEvent = z.infer<typeof workerEvent>;
-const target = z.object({ striker: strikerName, isPrivate: z.boolean().optional() });
+/** `expectsLocal`: the model was local when it was chosen, so it must not answer if it has become remote. */
+const target = z.object({ striker: strikerName, isPrivate: z.boolean().optional(), expectsLocal: z.boolean().optional() });
 export const work = z.union([target.extend({ chat: chatRequest }), target.extend({ embed: embeddingRequest })]);
 export type Work = z.infer<typeof work>;
 

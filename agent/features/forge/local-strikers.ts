@@ -43,8 +43,11 @@ export class LocalStrikers {
     if (config.file === undefined) await trial.check();
     for (const purpose of trial.report.state === 'ready' ? (['chat', 'embedding'] as const) : []) {
       const name = given.defaults?.[purpose];
-      if (name !== undefined && !trial.report.models.some((model) => isNamed(model, name) && serves(model, purpose)))
-        throw new Fault(errors['RN-FORGE-002'], `${config.url} has no ${purpose} model '${name}'`);
+      if (name === undefined) continue;
+      const model = trial.report.models.find((each) => isNamed(each, name) && serves(each, purpose));
+      if (model === undefined) throw new Fault(errors['RN-FORGE-002'], `${config.url} has no ${purpose} model '${name}'`);
+      if (model.isDefault !== true)
+        throw new Fault(errors['RN-FORGE-007'], `'${name}' stands for a remote model`, { next: 'To make it the default, give its name that ends in "cloud".' });
     }
     if (trial.failure?.code === 'RN-FORGE-004' || trial.failure === undefined) {
       if (isDryRun) return trial.report;

@@ -13,6 +13,9 @@ export function serves({ id, canChat, canEmbed }: Model, purpose: Purpose): bool
 
 export const isNamed = ({ id }: Model, name: string): boolean => id === name || id === `${name}:latest`;
 
+/** A default is recorded by name, and a local model's name can come to stand for a remote one. So a remote default needs a cloud name. */
+export const canBeDefault = (model: Model): boolean => !isRemote(model) || isRemote({ id: model.id });
+
 /** A remote model is the default only if its striker says so. */
 export function defaultOf<Each extends Model>(models: readonly Each[], purpose: Purpose): Each | undefined {
   return models.find((model) => serves(model, purpose) && (model.isDefault ?? !isRemote(model)));

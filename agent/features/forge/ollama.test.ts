@@ -5,20 +5,20 @@ import OpenAI from 'openai';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
-const CONTEXT = 4_096;
 const models = [{ name: 'big', remote_host: 'https://cloud.invalid' }, { name: 'bge' }, { name: 'small' }];
 const chats = [];
 let mesh, a, openai, server, url, breaksOff;
+let [context, isLoaded] = [4_096, true];
 
 /** Answers as Ollama 0.24 does, with one token for each character. */
 async function ollama(request, response) {
   const body = JSON.parse((await text(request)) || '{}');
   const reply = (value, status = 200) => response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value));
-  const unlessLong = (length, value) => (length > CONTEXT ? reply({ error: 'the input length exceeds the context length' }, 400) : reply(value));
+  const unlessLong = (length, value) => (length > context ? reply({ error: 'the input length exceeds the context length' }, 400) : reply(value));
   const send = (choice) => response.write(`data: ${JSON.stringify({ choices: [choice] })}\n\n`);
   if (request.url === '/v1/models') return reply({ data: models.map(({ name }) => ({ id: name, owned_by: 'library' })) });
   if (request.url === '/api/tags') return reply({ models });
-  if (request.url === '/api/ps') return reply({ models: models.map(({ name }) => ({ name, context_length: CONTEXT })) });
+  if (request.url === '/api/ps') return reply({ models: isLoaded ? models.map(({ name }) => ({ name, context_length: context })) : [] });
   if (request.url === '/api/show') return reply({ capabilities: [body.model === 'bge' ? 'embedding' : 'completion'] });
   if (request.url === '/api/chat') return unlessLong(body.messages.map(({ content }) => content).join('').length, { prompt_eval_count: 1 });
   if (request.url === '/api/embed')
@@ -56,7 +56,21 @@ test('a private prompt goes to no remote model, even if the name was local at th
   models.at(-1).remote_host = 'https://cloud.invalid';
   expect((await forge('ask', 'diagnosis', '--private')).code).not.toBe(0);
   delete models.at(-1).remote_host;
+  await forge('add', url);
+  const headers = { 'X-Robonet-Private': 'yes' };
+  const asking = openai.chat.completions.create({ model: 'big', messages: [{ role: 'user', content: 'diagnosis' }] }, { headers });
+  await expect(asking).rejects.toMatchObject({ code: 'private_prompt' });
   expect(chats.filter(({ messages }) => messages[0].content === 'diagnosis').map(({ model }) => model)).toEqual(['small']);
+});
+
+test('a default model that has become remote answers no prompt that does not name it', async () => {
+  models.at(-1).remote_host = 'https://cloud.invalid';
+  expect((await forge('ask', 'unnamed')).code).not.toBe(0);
+  expect((await forge('add', url)).out).toContain('has become remote');
+  expect((await forge('ask', 'unnamed')).code).not.toBe(0);
+  expect((await forge('add', url, '--model', 'small')).err).toContain('stands for a remote model');
+  delete models.at(-1).remote_host;
+  expect(chats.filter(({ messages }) => messages[0].content === 'unnamed')).toEqual([]);
 });
 
 test('only the owner changes the default model', async () => {
@@ -72,6 +86,13 @@ test('input beyond the loaded context is refused', async () => {
   const messages = ['1'.repeat(3_000), '2'.repeat(3_000)].map((content) => ({ role: 'user', content }));
   await expect(openai.chat.completions.create({ model: 'auto', messages })).rejects.toMatchObject({ code: 'context_length_exceeded' });
   await expect(openai.embeddings.create({ model: 'auto', input: 'x'.repeat(5_000) })).rejects.toThrow('4096 tokens');
+});
+
+test('a restart with a smaller context cuts no prompt', async () => {
+  [context, isLoaded] = [512, false];
+  const { code, err } = await forge('ask', '1'.repeat(700));
+  [context, isLoaded] = [4_096, true];
+  expect([code === 0, err]).toEqual([false, expect.stringContaining('does not fit')]);
 });
 
 test('redirected output holds one answer after a restart', async () => {

@@ -75,8 +75,8 @@ export class Ollama {
     const { model = '', tools } = request;
     const messages = request.messages.map(nativeMessage);
     const bytes = textLength(request);
-    // A larger context that is loaded now may be another client's, and Ollama then reloads the model with its default.
-    const context = Math.min(this.#contexts.get(model) ?? Infinity, CONTEXT_TOKENS_MIN, this.#trained(model));
+    // A model that is not loaded may get any context. A larger one that is loaded may be another client's, and Ollama then reloads the model.
+    const context = Math.min((await this.#readContexts(signal)).get(model) ?? 0, CONTEXT_TOKENS_MIN);
     // A token has at least one byte. The other half is left for the model's template.
     if (bytes < context / 2 && messages.every(({ images }) => images.length === 0)) return;
     const response = await this.#fetch('chat', { model, messages, tools, stream: false, truncate: false, options: { num_predict: 1 } }, signal).catch(
@@ -87,7 +87,6 @@ export class Ollama {
 
   /** A prompt that fills the whole context was cut to it. */
   async refuseIfCut(model: string, promptTokens: number, signal: AbortSignal): Promise<void> {
-    if (promptTokens < Math.min(this.#contexts.get(model) ?? 0, CONTEXT_TOKENS_MIN)) return;
     await this.#readContexts(signal);
     if (promptTokens >= (this.#contexts.get(model) ?? Infinity)) throw this.#tooLong(model);
   }
@@ -125,9 +124,13 @@ export class Ollama {
     );
   }
 
-  async #readContexts(signal: AbortSignal): Promise<void> {
+  /** Returns the contexts of the models that are loaded now. */
+  async #readContexts(signal: AbortSignal): Promise<ReadonlyMap<string, number>> {
+    const loaded = new Map<string, number>();
     for (const { name, context_length: tokens } of loadedList.safeParse(await this.#fetch('ps', undefined, signal)).data?.models ?? [])
-      if (tokens) this.#contexts.set(name, Math.min(tokens, this.#trained(name)));
+      if (tokens) loaded.set(name, Math.min(tokens, this.#trained(name)));
+    for (const [name, tokens] of loaded) this.#contexts.set(name, tokens);
+    return loaded;
   }
 
   #trained(model: string): number {

@@ -13,6 +13,7 @@ import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
 import { type ChatRequest, chatRequest, COMPLETION, completionRequest, embeddingRequest } from './messages.ts';
+import { isNamed } from './models.ts';
 import { chatOf, type ResponseEvent, responsesRequest, ResponseWriter } from './responses-api.ts';
 import type { Router, Routing } from './router.ts';
 
@@ -33,7 +34,7 @@ const STATUSES: Readonly<Record<string, readonly [Status, code: string]>> = {
 export function application(router: Router, directory: Directory, userOf: (key: string | undefined) => string | undefined): EndpointApplication {
   const routingOf = ({ req, env }: Context<HttpEnv>): Routing => ({
     user: userOf(bearerOf(env.incoming.headers)) ?? '',
-    private: /^(?:1|true)$/i.test(req.header('x-robonet-private') ?? ''),
+    private: !/^(?:|0|false|no|off)$/i.test(req.header('x-robonet-private') ?? ''),
     signal: req.raw.signal,
     mayRestart: false,
   });
@@ -50,7 +51,7 @@ export function application(router: Router, directory: Directory, userOf: (key: 
   const app = new Hono<HttpEnv>();
   app.get('/v1/models', async (c) => c.json({ object: 'list', data: await models() }));
   app.get('/v1/models/:id{.+}', async (c) => {
-    const model = (await models()).find(({ id }) => id === c.req.param('id'));
+    const model = (await models()).find((each) => isNamed(each, c.req.param('id')));
     if (model === undefined) throw new Fault(errors['RN-FORGE-002'], `no striker has the model '${c.req.param('id')}'`);
     return c.json(model);
   });

@@ -142,7 +142,7 @@ export class Router {
     const attempts: Attempts = { needs: { ...this.needsOf({ model: request.model, input: longest }, routing), isEmbedding: true }, failed: [] };
     for (let chosen = await this.#choose(attempts, routing); ;) {
       try {
-        const work = { striker: chosen.striker.name, isPrivate: routing.private, embed: { ...request, model: chosen.model.id } };
+        const work = { ...targetOf(chosen, routing), embed: { ...request, model: chosen.model.id } };
         for await (const event of this.#open(chosen, work, routing.signal))
           if (event.kind === 'embeddings' && event.response.data.length === request.input.length) return { response: event.response, chosen };
         throw new Fault(errors['RN-FORGE-006'], 'the striker did not return one embedding for each input');
@@ -166,7 +166,7 @@ export class Router {
 
   /** One attempt, which ends early at the time or energy limit. */
   async *#attempt(chosen: Chosen, chat: ChatRequest, partial: Progress, deadline: number, routing: Routing): AsyncGenerator<ChatEvent, Ending> {
-    const { node, name, watts, slots } = chosen.striker;
+    const { node, watts, slots } = chosen.striker;
     const limit = new AbortController();
     const timers: NodeJS.Timeout[] = [];
     const endIn = (ms: number, reason: string): void =>
@@ -175,7 +175,7 @@ export class Router {
     let startedAt: number | undefined;
     let shown: number | undefined;
     try {
-      for await (const event of this.#open(chosen, { striker: name, isPrivate: routing.private, chat }, AbortSignal.any([routing.signal, limit.signal]))) {
+      for await (const event of this.#open(chosen, { ...targetOf(chosen, routing), chat }, AbortSignal.any([routing.signal, limit.signal]))) {
         if (event.kind === 'end') return event;
         if (event.kind === 'text') {
           partial.tokens += 1;
@@ -251,6 +251,10 @@ export class Router {
     this.#conversations.set(conversation, keyOf(striker));
     if (this.#conversations.size > CONVERSATIONS_MAX) this.#conversations.delete(this.#conversations.keys().next().value ?? '');
   }
+}
+
+function targetOf({ striker, model }: Candidate, routing: Routing): Pick<Work, 'striker' | 'isPrivate' | 'expectsLocal'> {
+  return { striker: striker.name, isPrivate: routing.private, expectsLocal: model.isRemote === false };
 }
 
 /** llama.cpp continues a final assistant message, and streams only the rest. */

@@ -5,7 +5,7 @@ import type { ModelReport, StrikerConfig, StrikerReport, Work, WorkerEvent } fro
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
 import { type ChatRequest, COMPLETION, type EmbeddingRequest, type EmbeddingResponse, embeddingResponse } from './messages.ts';
-import { defaultOf, isNamed, isRemote, type Purpose, serves } from './models.ts';
+import { canBeDefault, defaultOf, isNamed, isRemote, type Purpose, serves } from './models.ts';
 import { serviceOf } from './names.ts';
 import { Ollama } from './ollama.ts';
 import { corrections, measureSpeed, probe, type ServerFacts, SpeedMeter } from './probe.ts';
@@ -117,7 +117,10 @@ export class Striker {
     const model = this.#models().find(({ id }) => id === name);
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIMITS.firstTokenMsMax)]);
     const isOllama = this.#facts?.isOllama === true;
-    if (work.isPrivate === true && (model?.isRemote !== false || (isOllama && !(await this.#ollama.isLocal(name, deadline))))) throw remoteFault(name);
+    if (work.isPrivate === true && model?.isRemote !== false) throw remoteFault(name);
+    const mustBeLocal = work.isPrivate === true || work.expectsLocal === true;
+    if (mustBeLocal && (model?.isRemote === true || (isOllama && !(await this.#ollama.isLocal(name, deadline)))))
+      throw new Fault(errors['RN-FORGE-006'], `${this.config.url} no longer has ${name} as a local model`);
     const ollama = isOllama && !isRemote(this.#facts?.models.find(({ id }) => id === name) ?? { id: name }) ? this.#ollama : undefined;
     if ('embed' in work) {
       yield { kind: 'embeddings', response: (await ollama?.embed(work.embed, deadline)) ?? (await this.#embed(work.embed, deadline)) };
@@ -156,7 +159,9 @@ export class Striker {
     const { models = [], isRemote: isServerRemote = false } = this.#facts ?? {};
     const defaults = PURPOSES.map((purpose) => {
       const name = this.config.defaults?.[purpose];
-      return name === undefined ? defaultOf(models, purpose) : (models.find((model) => isNamed(model, name)) ?? defaultOf(models.toReversed(), purpose));
+      return name === undefined
+        ? defaultOf(models, purpose)
+        : (models.find((model) => isNamed(model, name) && canBeDefault(model)) ?? defaultOf(models.toReversed(), purpose));
     });
     return models
       .map((model) => ({
@@ -179,8 +184,9 @@ export class Striker {
   #missingDefaults(models: readonly ModelReport[]): string[] {
     return PURPOSES.flatMap((purpose) => {
       const name = this.config.defaults?.[purpose];
-      if (name === undefined || models.length === 0 || models.some((model) => isNamed(model, name) && serves(model, purpose))) return [];
-      return `its default ${purpose} model ${name} is gone, and ${defaultOf(models, purpose)?.id ?? 'none'} answers instead; choose one with \`robonet forge add URL --model NAME\``;
+      if (name === undefined || models.length === 0 || models.some((model) => isNamed(model, name) && model.isDefault === true && serves(model, purpose)))
+        return [];
+      return `its default ${purpose} model ${name} is gone or has become remote, and ${defaultOf(models, purpose)?.id ?? 'none'} answers instead; choose one with \`robonet forge add URL --model NAME\``;
     });
   }
 
