@@ -27,7 +27,7 @@ export class Coordinator {
   readonly #nextAttempt = new Map<string, { readonly at: number; readonly failures: number; readonly isThrottled?: boolean }>();
   /** By alert id and sequence: when this node first tried to deliver it. Monotonic. */
   #firstTried = new Map<string, number>();
-  /** By alert id, sequence and receiver: the e-mail recipients who have it already. */
+  /** By alert id, sequence and receiver: the deliveries that have failed here, with the e-mail recipients who have it already. */
   readonly #reached = new Map<string, readonly string[]>();
   #storeFailingSince: number | undefined;
   #blackout: string | undefined;
@@ -171,12 +171,15 @@ export class Coordinator {
     const { wall, mono } = this.#platform.clock.now();
     const receivers = new Map(this.#store.settings.receivers.map((receiver) => [receiverKey(receiver), receiver]));
     const unsaved = this.#store.unsaved;
-    // Those that have not failed go first, so that one rejected message does not block the others.
-    const deliveries = this.#store.list().flatMap((alert) => Object.entries(alert.pending).map(([key, error]) => ({ alert, key, error })));
+    const deliveries = this.#store
+      .list()
+      .flatMap((alert) => Object.keys(alert.pending).map((key) => ({ alert, key, reached: this.#reached.get(`${idOf(alert)} ${key}`) })));
+    // New ones go first and partly delivered ones last, so that a rejected message or recipient does not block the others.
+    const rank = (reached: readonly string[] | undefined): number => (reached === undefined ? 0 : reached.length === 0 ? 1 : 2);
     const waiting = new Set(deliveries.map(({ alert, key }) => `${idOf(alert)} ${key}`));
     for (const delivery of this.#reached.keys()) if (!waiting.has(delivery)) this.#reached.delete(delivery);
     this.#firstTried = new Map(deliveries.map(({ alert }) => [idOf(alert), this.#firstTried.get(idOf(alert)) ?? mono]));
-    for (const { alert, key, error } of deliveries.reverse().sort((a, b) => Number(a.error !== null) - Number(b.error !== null))) {
+    for (const { alert, key, reached } of deliveries.reverse().sort((a, b) => rank(a.reached) - rank(b.reached))) {
       // Stored deliveries are left to the leader, which may be working on the other side of a partition.
       if (this.#role === 'deputy' && !unsaved.includes(alert)) continue;
       const receiver = receivers.get(key);
@@ -185,7 +188,7 @@ export class Coordinator {
       const triedMs = mono - (this.#firstTried.get(idOf(alert)) ?? mono);
       const isOverdue = triedMs > LIMITS.retryForMs || (wall - (alert.queuedAt ?? 0) > LIMITS.retryForMs && triedMs > 2 * LIMITS.retryMsMax);
       if (receiver === undefined || isOverdue) this.#finish(alert, key, false);
-      else if (attemptAt <= mono || (error === null && Number.isFinite(attemptAt) && this.#nextAttempt.get(key)?.isThrottled !== true))
+      else if (attemptAt <= mono || (reached === undefined && Number.isFinite(attemptAt) && this.#nextAttempt.get(key)?.isThrottled !== true))
         void this.#attempt(alert, key, receiver);
     }
   }

@@ -4,7 +4,8 @@ import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startWebhook } from '#test/kit/webhook.ts';
-import { receiverKey } from './engine.ts';
+import { Coordinator } from './coordinator.ts';
+import { newAlert, queued, receiverKey } from './engine.ts';
 import { fromStored, toStored } from './records.ts';
 import { readRulesFile } from './rules-file.ts';
 import { send, sendHere } from './sender.ts';
@@ -119,6 +120,54 @@ test('an e-mail goes again only to the recipient who was rejected', async () => 
   full.clear();
   expect(await sendHere(platform, receiver, alert, accepted)).toBeNull();
   expect(got.map((address) => address.toLowerCase())).toEqual(['a@x.test', 'b@x.test']);
+});
+
+test('a rejected recipient does not hold back the next state of an alert from the others', async () => {
+  const got = [];
+  const server = new SMTPServer({
+    authOptional: true,
+    disableReverseLookup: true,
+    onRcptTo: ({ address }, _, done) => done(address === 'typo@x.test' ? new Error('no such user') : null),
+    onData: (stream, _, done) => void text(stream).then((raw) => (got.push(/Message-ID: <(.*)@/.exec(raw)[1]), done())),
+  });
+  const { settings } = read(`{email: "me@x.test, typo@x.test", server: "127.0.0.1:${await listening(server)}"}`);
+  const [alerts, nothing] = [new Map(), async () => undefined];
+  const set = (each) => alerts.set(each.id, each);
+  const store = {
+    settings,
+    silences: [],
+    unsaved: [],
+    list: () => [...alerts.values()],
+    get: (id) => alerts.get(id),
+    set,
+    sync: nothing,
+    save: nothing,
+    prune: nothing,
+  };
+  const problems = { refresh: nothing, problems: [], checks: new Map() };
+  const coordinator = new Coordinator(
+    {
+      ...platform,
+      log: nothing,
+      clock: { now: () => ({ wall: 0, mono: 0 }) },
+      members: { list: () => [], online: () => [] },
+      health: { loop: () => ({ run: (round) => round(), succeeded: nothing }) },
+    },
+    store,
+    { refresh: nothing, coordinator: { self: true }, hasLeader: true, problems, observe: () => [] },
+  );
+  set(newAlert({ ...alert, state: 'notification', startedAt: 0 }));
+  for (const count of [1, 2]) {
+    set(queued(alerts.get('abc'), settings.receivers, 0));
+    await vi.waitFor(async () => (await coordinator.run(), expect(got).toHaveLength(count)), 20_000);
+  }
+  expect(got).toEqual(['abc-1', 'abc-2']);
+});
+
+test("a login page is no delivery, unless the receiver is the owner's webhook", async () => {
+  const url = `http://127.0.0.1:${await listening(createServer((_, response) => response.end('<!doctype html>Log in')))}`;
+  expect(await sendHere(platform, receiverOf(`{gotify: "${url}", secret: s}`), alert)).toMatchObject({ reason: expect.stringContaining('web page') });
+  expect(await sendHere(platform, receiverOf(`{webhook: "${url}"}`), alert)).toBeNull();
 });
 
 test('two receivers on one host fail as two problems', () => {

@@ -15,7 +15,7 @@ export async function deliver(own: Platform, receiver: Receiver, alert: AlertVie
   const message = { mesh: platform.node.status().mesh?.name ?? '', alert, token: secret?.trim() };
   if (receiver.kind === 'email') return (await import('./send-email.ts')).sendEmail(receiver, message, reached, platform.signal);
   const { url, headers, body } = httpMessage(receiver, message);
-  return sendHttp(url, { method: 'POST', headers, body, signal: platform.signal });
+  return sendHttp(url, { method: 'POST', headers, body, signal: platform.signal }, { isApi: receiver.kind !== 'webhook' });
 }
 
 /** The command is an ordinary sandboxed task. */

@@ -55,6 +55,28 @@ test('a threshold must hold without a break, and time without samples does not c
   expect([held(100, 95), held(110, 95), held(120, 90), held(130, 95), held(140, 95), held(900, 95)]).toEqual([0, 10_000, undefined, 0, 10_000, 0]);
 });
 
+test('a second full disk on a node is news once it has been full for the time of the rule', () => {
+  const tracker = new ThresholdTracker();
+  const rules = [{ name: 'disk-filling', when: { metric: 'disk', operator: '>', threshold: 90 }, forMs: 20_000, severity: 'warning' }] as const;
+  let alerts: Alert[] = [];
+  const step = (second, index) => {
+    const [now, disk] = [(index + 1) * 10_000, Object.entries({ '/mnt/usb': 99, '/': second }).map(([name, value]) => ({ name, value }))];
+    const breaches = tracker.update(rules, { at: now, values: { disk: 99 } }, {}, { disk });
+    const observe = ({ name }) => breaches.filter(({ rule }) => rule === name).map((breach) => ({ ...breach, aid: 'a', name: 'a', ageMs: MINUTE }));
+    const [changed] = evaluate(alerts, {
+      now,
+      settings: { ...NO_SETTINGS, rules: [...rules] },
+      silences: [],
+      observe,
+      isUnknown: () => false,
+      newId: () => 'id',
+    });
+    if (changed !== undefined) alerts = [{ ...changed, acknowledgedBy: 'me' }];
+    return changed === undefined ? [] : [`${index} ${changed.summary}`];
+  };
+  expect([50, 50, 50, 95, 50, 95, 95, 95, 50, 95].flatMap(step)).toEqual(['2 disk > 90: a (99% /mnt/usb)', '7 disk > 90: a (99% /mnt/usb, 95% /)']);
+});
+
 test('a voltage that drops now and then stays one alert', () => {
   const tracker = new ThresholdTracker();
   const firing = Array.from({ length: 70 }, (_, index) =>

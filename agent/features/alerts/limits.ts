@@ -12,6 +12,8 @@ export const ALERT_LIMITS = {
   evaluateMs: 5 * SECOND,
   /** An alert waits this long for other nodes that cross the same threshold. */
   groupWaitMs: 12 * SECOND,
+  /** Disks or services that one alert tells apart on a node. */
+  subjectsMax: 20,
   /** A node's report counts for this long. */
   reportValidMs: 35 * SECOND,
   /** The coordinator asks each member for its problems this often, and whenever a member announces a change. */

@@ -64,7 +64,9 @@ export class MeshWatch {
     return [...this.#reports].flatMap(([aid, { at, breaches }]) => {
       const breach = mono - at <= LIMITS.reportValidMs ? breaches.find((each) => each.rule === rule.name) : undefined;
       const name = breach && this.#member(aid)?.name;
-      return breach === undefined || name === undefined ? [] : [{ aid, name, detail: breach.detail, forMs: breach.forMs, ageMs: mono - at }];
+      if (breach === undefined || name === undefined) return [];
+      const { detail, forMs, subjects } = breach;
+      return [{ aid, name, detail, forMs, ageMs: mono - at, ...(subjects && { subjects }) }];
     });
   }
 

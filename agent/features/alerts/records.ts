@@ -62,8 +62,13 @@ export function fromStored({ laterReceivers = [], ...settings }: z.output<typeof
   return { ...settings, receivers: [...settings.receivers, ...laterReceivers] };
 }
 
-/** A rule whose condition has held on one node for `forMs`. */
-export const breach = z.object({ rule: z.string().max(64), forMs: z.number(), detail: z.string().max(200) });
+/** A rule whose condition has held on one node for `forMs`. `subjects` are the disks or services on which it has held for the rule's time. */
+export const breach = z.object({
+  rule: z.string().max(64),
+  forMs: z.number(),
+  detail: z.string().max(200),
+  subjects: z.array(z.string().max(200)).max(LIMITS.subjectsMax).optional(),
+});
 
 export const alertRecord = z.object({
   id: z.string(),

@@ -36,11 +36,11 @@ export class Reporter {
     const thresholds = new ThresholdTracker();
     use('metrics').then(
       (metrics) =>
-        metrics.onSample((reading, details) => {
+        metrics.onSample((reading, details, parts) => {
           const self = members.self().aid;
           const rules = rulesOf(this.#store.settings).filter(({ on }) => on?.includes(self) ?? true);
           const hadBreaches = this.#breaches.length > 0;
-          this.#breaches = thresholds.update(rules, reading, details);
+          this.#breaches = thresholds.update(rules, reading, details, parts);
           const isNamed = this.#store.list().some(({ state, nodes }) => state === 'firing' && nodes.some(({ aid }) => aid === self));
           // Without a leader, the coordinator may hold an unsaved alert about this node.
           if (this.#breaches.length > 0 || hadBreaches || isNamed || !this.#mesh.hasLeader) void this.#send(false);

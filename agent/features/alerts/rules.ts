@@ -6,6 +6,7 @@ import {
   isSeriesOf,
   METRIC_NAMES,
   type MetricName,
+  type Parts,
   type Reading,
   type SeriesName,
 } from '#agent/features/metrics/catalog.ts';
@@ -78,10 +79,10 @@ function holds({ operator, threshold }: NonNullable<Rule['when']>, value: number
 
 /** Follows the rules on metrics through the samples of one node. */
 export class ThresholdTracker {
-  #held = new Map<string, { readonly since: number; readonly last: number; readonly detail: string }>();
+  #held = new Map<string, { readonly since: number; readonly last: number; readonly detail: string; readonly sinceBySubject: ReadonlyMap<string, number> }>();
   #previousAt = 0;
 
-  update(rules: readonly Rule[], { at, values }: Reading, details: Readonly<Partial<Record<MetricName, string>>>): readonly Breach[] {
+  update(rules: readonly Rule[], { at, values }: Reading, details: Readonly<Partial<Record<MetricName, string>>>, parts: Parts = {}): readonly Breach[] {
     // Time without samples, as in a suspend or a clock step, does not count.
     const before = at > this.#previousAt && at - this.#previousAt <= LIMITS.reportValidMs ? this.#held : undefined;
     this.#held = new Map();
@@ -96,14 +97,19 @@ export class ThresholdTracker {
       let held = before?.get(key);
       if (value !== undefined) {
         const shown = describeMetric(metric).unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);
-        held = {
-          since: held?.since ?? at,
-          last: at,
-          detail: `${shown} ${(isPluginMetric(metric) ? series.slice(metric.length + 1) : details[metric]) ?? ''}`.trim().slice(0, 200),
-        };
+        const affected = ((isPluginMetric(metric) ? undefined : parts[metric]) ?? []).filter((part) => holds(when, part.value)).slice(0, LIMITS.subjectsMax);
+        const detail =
+          shown !== '' && affected.length > 0
+            ? affected.map((part) => `${formatValue(metric, part.value)} ${part.name}`).join(', ')
+            : `${shown} ${(isPluginMetric(metric) ? series.slice(metric.length + 1) : details[metric]) ?? ''}`;
+        const earlier = held?.sinceBySubject;
+        const sinceBySubject = new Map(affected.map(({ name }) => [name, earlier?.get(name) ?? at]));
+        held = { since: held?.since ?? at, last: at, detail: detail.trim().slice(0, 200), sinceBySubject };
       } else if (held === undefined || held.last - held.since < rule.forMs || at - held.last > (rule.keepMs ?? 0)) return [];
       this.#held.set(key, held);
-      return [{ rule: rule.name, forMs: at - held.since, detail: held.detail }];
+      const { since, last, detail, sinceBySubject } = held;
+      const subjects = [...sinceBySubject].flatMap(([name, from]) => (last - from >= rule.forMs ? [name.slice(-200)] : []));
+      return [{ rule: rule.name, forMs: at - since, detail, ...(subjects.length > 0 && { subjects }) }];
     });
   }
 }

@@ -7,13 +7,16 @@ import { Refusal } from './refusal.ts';
 
 const BODY_CHARACTERS_MAX = 2000;
 
-/** Throws unless the status is 2xx. */
-export async function sendHttp(url: URL, request: OutgoingRequest): Promise<void> {
+/** Throws unless the status is 2xx. From an API, a web page is no success either: it comes from a login portal or a wrong address. */
+export async function sendHttp(url: URL, request: OutgoingRequest, { isApi = false }: { readonly isApi?: boolean } = {}): Promise<void> {
   const timeout = AbortSignal.timeout(LIMITS.deliveryTimeoutMs);
   try {
     const response = await sendOutgoing(url, { ...request, signal: AbortSignal.any([request.signal, timeout]) });
     const { statusCode = 0, statusMessage = '', headers } = response;
-    if (statusCode >= 200 && statusCode <= 299) return void response.destroy();
+    if (statusCode >= 200 && statusCode <= 299) {
+      if (isApi && /^\s*</.test(await startOf(response))) throw new Refusal('a web page answered instead of the service; check the address');
+      return void response.destroy();
+    }
     const { reason, retryAfter } = explanationIn(await startOf(response));
     const seconds = Number(headers['retry-after'] ?? retryAfter);
     const hint = statusCode >= 300 && statusCode <= 399 ? 'redirects are not followed; use the final address' : reason;

@@ -75,3 +75,6 @@ export function formatValue(name: SeriesName, value: number | null | undefined):
   };
   return formats[describeMetric(name).unit]();
 }
+
+/** The disks or services behind a metric, worst first, each with the value that a rule compares. */
+export type Parts = Readonly<Partial<Record<MetricName, readonly { readonly name: string; readonly value: number }[]>>>;

@@ -5,7 +5,7 @@ import { percentUsed } from '#agent/features/hardware/facts/filesystems.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ConditionKind } from '#mesh/node/state/views.ts';
-import type { MetricName, Values } from './catalog.ts';
+import type { MetricName, Parts, Values } from './catalog.ts';
 import { type DeviceCounters, type Filesystem, Machine, type MachineSnapshot } from './machine.ts';
 
 export interface Snapshot extends MachineSnapshot {
@@ -99,6 +99,13 @@ export function valuesBetween(before: Snapshot, after: Snapshot): Values {
     agent_network: rate(before.agent.sentBytes + before.agent.receivedBytes, after.agent.sentBytes + after.agent.receivedBytes),
   };
   return Object.fromEntries(Object.entries(values).filter(([, value]) => Number.isFinite(value))) as Values;
+}
+
+export function partsOf(snapshot: Snapshot): Parts {
+  return {
+    disk: snapshot.filesystems.map((filesystem) => ({ name: filesystem.mount, value: usedPercent(filesystem) })).sort((a, b) => b.value - a.value),
+    failed_services: failedServices(snapshot).map((name, _, all) => ({ name, value: all.length })),
+  };
 }
 
 export function detailsOf(snapshot: Snapshot): Partial<Record<MetricName, string>> {

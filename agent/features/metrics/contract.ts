@@ -5,7 +5,7 @@ import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import type { Reading, Values } from './catalog.ts';
+import type { Parts, Reading, Values } from './catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
 /** By metric name (catalog.ts). A metric that the machine has no sensor for is absent. */
@@ -52,7 +52,7 @@ const rows = z.instanceof(Uint8Array);
 
 export interface MetricsInterface {
   /** Calls back with each sample of this node. `details` names what is behind a value, such as the fullest disk. */
-  onSample(listener: (reading: Reading, details: Readonly<Partial<Record<keyof Values, string>>>) => void): void;
+  onSample(listener: (reading: Reading, details: Readonly<Partial<Record<keyof Values, string>>>, parts: Parts) => void): void;
 }
 
 export type NodeCost = z.output<typeof nodeCost>;

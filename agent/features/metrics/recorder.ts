@@ -2,7 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isPluginMetric, type Reading } from './catalog.ts';
-import { detailsOf, type Snapshot, valuesBetween } from './collector.ts';
+import { detailsOf, partsOf, type Snapshot, valuesBetween } from './collector.ts';
 import type { MetricsInterface } from './contract.ts';
 import type { Copies } from './copies.ts';
 import { countTransfer, NO_USAGE } from './cost.ts';
@@ -64,8 +64,8 @@ export class Recorder {
     this.transfers = countTransfer(this.transfers, this.previous, snapshot);
     this.previous = snapshot;
     const plugins = pluginValuesOf(snapshot);
-    const details = detailsOf(snapshot);
-    for (const listener of this.listeners) listener({ ...reading, values: { ...reading.values, ...Object.fromEntries(plugins) } }, details);
+    const [details, parts] = [detailsOf(snapshot), partsOf(snapshot)];
+    for (const listener of this.listeners) listener({ ...reading, values: { ...reading.values, ...Object.fromEntries(plugins) } }, details, parts);
     reading.values = { ...reading.values, ...Object.fromEntries(plugins.slice(0, LIMITS.pluginSeriesMax)) };
     await this.#record(LIMITS.sampleMs, reading);
 
