@@ -11,6 +11,8 @@ import type { ObjectInfo } from './contract.ts';
 const PARENTS_MAX = 32;
 /** The year 10000. A larger value has another unit. */
 const SECONDS_MAX = 253_402_300_800;
+/** What a new file gets with the usual umasks. */
+const DEFAULT_FILE_MODES = [0o100644, 0o100664];
 
 export interface Attributes {
   readonly mode: number | undefined;
@@ -61,6 +63,12 @@ export function isSameTime(ms: number | undefined, otherMs: number): boolean {
 
 export function hasAttributes(attributes: Attributes | undefined, stats: Local): boolean {
   return attributes?.mode === stats.mode && isSameTime(attributes.mtimeMs, stats.mtimeMs);
+}
+
+/** An S3 client records no mode and often no date. The file that `get` makes of such an object has nothing new to store. */
+export function describesFile(object: Pick<ObjectInfo, 'metadata' | 'storedAt'>, stats: Local): boolean {
+  const { mode = DEFAULT_FILE_MODES.find((each) => each === stats.mode), mtimeMs = object.storedAt } = attributesOf(object);
+  return hasAttributes({ mode, mtimeMs }, stats);
 }
 
 /** By folder name, with its final slash. */

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
@@ -298,4 +299,28 @@ test('a mirror keeps a local file whose stored version has no copy left', async 
   await store('scrub');
   expect((await store('get', 'album', path('album'), '--mirror')).err).toContain(`kept ${path('album/only')}`);
   expect(readdirSync(path('album'))).toEqual(['only', 'other']);
+});
+
+test('a folder that S3 clients wrote goes down and up without losing their metadata and tags', async () => {
+  const [metadata, attributes] = [{ who: 'me' }, { tags: [['keep', '1']] }];
+  await agent.client.call('objects.put', { name: 'tagged/cat', metadata, attributes }, { body: Readable.from([Buffer.from('meow')]) });
+  await store('get', 'tagged', path('tagged'));
+  sh(`chmod 644 tagged/cat; echo half > tagged/.robonet-${'0'.repeat(32)}.part`);
+  const before = await agent.client.call('objects.stat', { name: 'tagged/cat' });
+  expect((await store('put', path('tagged'), '--mirror')).code).toBe(0);
+  expect(await agent.client.call('objects.stat', { name: 'tagged/cat' })).toEqual(before);
+  expect((await names('tagged')).join()).not.toContain('.part');
+  sh('chmod 600 tagged/cat');
+  await store('put', path('tagged'));
+  const after = await agent.client.call('objects.stat', { name: 'tagged/cat' });
+  expect(after.metadata).toMatchObject({ who: 'me', mode: '100600' });
+  expect(await agent.client.call('objects.attributes', { versions: [after.version] })).toMatchObject([{ attributes }]);
+});
+
+test('a file that takes the name of a folder says so, and the folder stays reachable', async () => {
+  sh('mkdir shadowed; echo 1 > shadowed/a');
+  await store('put', path('shadowed'));
+  expect((await store('put', path('shadowed/a'), 'shadowed')).err).toContain('write shadowed/ to mean the folder');
+  await store('get', 'shadowed/', path('shadowed-copy'));
+  expect(readdirSync(path('shadowed-copy'))).toEqual(['a']);
 });

@@ -14,11 +14,12 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { ContentCheck } from './content-check.ts';
-import { contract, type ObjectInfo } from './contract.ts';
+import { contract, type KeptAttributes, type ObjectInfo } from './contract.ts';
+import { versionOfPartial } from './download.ts';
 import { errors } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { redundancy } from './wording.ts';
-import { attributesOf, type Described, folderAttributes, hasAttributes, isFolderMarker, metadataOf, nextSequence } from './file-attributes.ts';
+import { type Described, describesFile, folderAttributes, hasAttributes, isFolderMarker, metadataOf, nextSequence } from './file-attributes.ts';
 import { bytesOf, encodePath } from './local-path.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
 import { countFiles, deletedLocally, refuseIfEmptied, removeObjects, replacedByOtherKind } from './mirror.ts';
@@ -28,6 +29,12 @@ import { type Advance, finish, patient, rethrowLocal, transfer, type TransferRep
 const READ_BYTES = 256 * 1024;
 
 type Source = Pick<LocalEntry, 'path' | 'name' | 'size' | 'parents'>;
+
+/** What a new version takes over from the current one, if only the mode or date has changed. */
+interface Inherited {
+  readonly metadata?: ObjectInfo['metadata'];
+  readonly tags?: KeptAttributes['tags'];
+}
 
 interface Session {
   readonly client: AgentClient;
@@ -53,6 +60,8 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
   if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
   if (invocation.flag('dryRun')) return sayWould(context, `store ${path} as ${name}`);
+  const { objects: namesakes } = await session.client.call('objects.list', { prefix: asFolder(name), limit: 1 }, session.options);
+  if (namesakes.length > 0) session.note(`the store also has a folder ${name}, which stays; write ${name}/ to mean the folder`);
   const send = stats?.isFile() !== true || stats.size === 0 ? putStream : putFile;
   const report = await transfer(context, [{ path, name, size: stats?.size ?? 0, parents: [] }], true, (source, advance) => send(session, source, advance));
   return finishPut(context, report);
@@ -60,7 +69,8 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
 
 async function putFolder(invocation: Invocation, context: VerbContext, session: Session, root: Parameters<typeof readTree>[0]): Promise<number | undefined> {
   const { client, options, acceptRisk } = session;
-  const [tree, stored] = await Promise.all([readTree(root), Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal))]);
+  const [whole, stored] = await Promise.all([readTree(root), Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal))]);
+  const tree = { ...whole, files: whole.files.filter(({ path }) => versionOfPartial(basename(path)) === undefined) };
   for (const { path } of tree.special) session.note(`skipped ${path}: not a file, folder or link`);
   const [isMirror, isDryRun] = [invocation.flag('mirror'), invocation.flag('dryRun')];
   const missing = isMirror ? deletedLocally(tree, stored) : [];
@@ -69,9 +79,9 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
   const sequence = nextSequence(stored, Date.now());
   const content = new ContentCheck(client, context);
   await content.load(root.path, asFolder(root.name));
-  const isStored = async ({ path, name, stats }: LocalEntry): Promise<boolean> => {
+  const withSameContent = async ({ path, name, stats }: LocalEntry): Promise<ObjectInfo | undefined> => {
     const object = objects.get(name);
-    return object !== undefined && object.copies > 0 && hasAttributes(attributesOf(object), stats) && content.matches(path, stats, object);
+    return object !== undefined && (await content.matches(path, stats, object)) ? object : undefined;
   };
   const undescribed = (described: readonly Described[]): LocalEntry[] => {
     const known = folderAttributes(described);
@@ -80,14 +90,17 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
   const filledFolders = foldersOf(isMirror ? [] : stored.flatMap((object) => (isFolderMarker(object) ? [] : [object.name])));
   const toSend = new Set<LocalEntry>();
   const report = await transfer(context, tree.files, false, async (file, advance) => {
-    if (await isStored(file)) return undefined;
+    const same = await withSameContent(file);
+    if (same !== undefined && same.copies > 0 && describesFile(same, file.stats)) return undefined;
     if (filledFolders.has(`${file.name}/`))
       throw new Fault(errors['RN-OBJECT-005'], 'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror');
     if (isDryRun) {
       if (file.stats.isFile()) await access(bytesOf(file.path), constants.R_OK);
       return void toSend.add(file);
     }
-    const object = await (file.stats.isSymbolicLink() ? putLink(session, file, sequence) : putFile(session, file, advance, sequence));
+    const object = await (file.stats.isSymbolicLink()
+      ? putLink(session, file, sequence)
+      : putFile(session, file, advance, sequence, await inheritedFrom(session, same)));
     content.confirm(file.path, file.stats, object);
     return object;
   });
@@ -123,6 +136,12 @@ function finishPut(context: VerbContext, report: TransferReport): number {
   return finish(context, report, 'stored', weakest === undefined ? '' : `, ${redundancy(weakest)}`);
 }
 
+async function inheritedFrom({ client, options }: Session, object: ObjectInfo | undefined): Promise<Inherited> {
+  if (object === undefined) return {};
+  const [found] = await client.call('objects.attributes', { versions: [object.version] }, options);
+  return { metadata: object.metadata, tags: found?.attributes.tags };
+}
+
 async function putLink({ client, options, acceptRisk }: Session, { path, name, stats, parents }: LocalEntry, sequence: number): Promise<ObjectInfo> {
   const body = Readable.from([await readlink(bytesOf(path), 'buffer')]);
   return client.call('objects.put', { name, metadata: metadataOf(stats, parents, sequence), acceptRisk }, { ...options, body });
@@ -143,7 +162,7 @@ async function putStream({ client, options, acceptRisk }: Session, { path, name 
   return client.call('objects.put', { name, metadata, acceptRisk }, { ...options, body: body() }).finally(() => input.destroy());
 }
 
-async function putFile(session: Session, { path, name, parents }: Source, advance: Advance, sequence?: number): Promise<ObjectInfo> {
+async function putFile(session: Session, { path, name, parents }: Source, advance: Advance, sequence?: number, inherited: Inherited = {}): Promise<ObjectInfo> {
   const { client, options, acceptRisk } = session;
   const file = await open(bytesOf(path));
   try {
@@ -153,9 +172,15 @@ async function putFile(session: Session, { path, name, parents }: Source, advanc
       throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, {
         next: 'Split the file.',
       });
-    const metadata = metadataOf(stats, parents, sequence);
+    const metadata = { ...inherited.metadata, ...metadataOf(stats, parents, sequence) };
     const range = (start: number, count: Advance): AsyncGenerator<Uint8Array> => readUnchanged(file, path, stats, start, count);
-    if (size <= LIMITS.partBytes) return await client.call('objects.put', { name, metadata, acceptRisk }, { ...options, body: range(0, advance) });
+    async function* body(): AsyncGenerator<Uint8Array> {
+      for (let start = 0; start === 0 || start < size; start += LIMITS.partBytes) yield* range(start, advance);
+    }
+    const { tags } = inherited;
+    // An upload in parts cannot carry tags.
+    if (size <= LIMITS.partBytes || tags !== undefined)
+      return await client.call('objects.put', { name, metadata, acceptRisk, ...(tags && { attributes: { tags } }) }, { ...options, body: body() });
 
     const id = { name, acceptRisk, upload: createHash('md5').update([name, size, stats.mtimeMs].join('\n')).digest('hex') };
     const earlier = await client.call('objects.upload-begin', { ...id, metadata }, options);
