@@ -188,7 +188,11 @@ class Returned implements ResultSink {
     // The resume file must not name a result that a power cut can lose.
     for (const partial of this.#partial.keys()) {
       const file = await open(partial);
-      await file.sync().finally(() => file.close());
+      try {
+        await file.sync();
+      } finally {
+        await file.close();
+      }
     }
     for (const [partial, path] of this.#partial) renameSync(partial, path);
     this.#partial.clear();
