@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const backups: Feature = {
   name: 'backups',
-  requires: ['approvals', 'objects', 'status', 'volumes', 'workflows'],
+  requires: ['approvals', 'objects', 's3', 'status', 'volumes', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -9,6 +9,7 @@ export const hardware: Feature = {
     'facts/facts-root.ts',
     'facts/facts.ts',
     'facts/filesystems.ts',
+    'facts/mounts.ts',
     'facts/network.ts',
     'facts/sensors.ts',
     'facts/storage.ts',
