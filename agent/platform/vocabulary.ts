@@ -88,6 +88,8 @@ export interface FrameSlot {
   readonly isSingle?: true;
   /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
+  /** Words that cannot precede this `number`. */
+  readonly notAfter?: RegExp;
   /** What a sentence without this duration or range is taken to say. */
   readonly fallback?: string;
 }
@@ -146,6 +148,7 @@ export interface AnyFrame extends FrameWords {
   readonly isStream?: true;
   readonly slots?: Readonly<Record<string, FrameSlot>>;
   command?(slots: Readonly<Record<string, unknown>>): readonly string[];
+  restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer>;
 }
@@ -170,6 +173,23 @@ interface CommandFrame<Slots extends Readonly<Record<string, FrameSlot>>> extend
 export function commandFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(declaration: CommandFrame<Slots>): AnyFrame {
   const input = (slots: FrameValues<Slots>): unknown => ({ command: ['robonet', ...declaration.command(slots)].join(' ') });
   return { ...declaration, input, answer: () => ({ text: '' }) } as unknown as AnyFrame;
+}
+
+/** One sentence is read in place of the order, and several are offered as choices. */
+export interface Restatement {
+  /** Like the list of a `NameType`, it is empty if it calls a feature that the mesh does not use. */
+  sentences(api: ApiCaller): Promise<readonly string[]>;
+  /** The refusal if there is no sentence. */
+  readonly ifNone: string;
+}
+
+interface RestatedFrame<Slots extends Readonly<Record<string, FrameSlot>>> extends Omit<CommandFrame<Slots>, 'command'> {
+  restate(slots: FrameValues<Slots>): Restatement;
+}
+
+/** An order whose meaning depends on the present state. "Add a replica to web" is shown, confirmed and run as "scale web to 3 replicas". */
+export function restatedFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(declaration: RestatedFrame<Slots>): AnyFrame {
+  return { ...declaration, input: (slots: unknown) => ({ restated: slots }), answer: () => ({ text: '' }) } as unknown as AnyFrame;
 }
 
 /** The option with its value, or nothing. */

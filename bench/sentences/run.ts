@@ -6,7 +6,7 @@ import { namedLexicon, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { median } from '../statistics.ts';
 import type { SuiteOptions, SuiteResult } from '../suite.ts';
 
-const SETS = ['typed-1', 'typed-2', 'typed-3', 'typed-4'];
+const SETS = ['typed-1', 'typed-2', 'typed-3', 'typed-4', 'typed-5'];
 
 interface Result {
   readonly sentence: string;

@@ -1,7 +1,7 @@
 /** Sentences about alerts. */
 import { listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, commandFrame, frame, type NameType, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { type Answer, type AnyFrame, commandFrame, frame, type NameType, restatedFrame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
 const ALERT: NameType = {
@@ -10,26 +10,48 @@ const ALERT: NameType = {
   aliases: (rule) => rule.split(/[-_]/),
 };
 const RULE: NameType = { ...ALERT, nouns: 'rule', list: async (api) => (await api.call('alerts.rules', {})).rules.map(({ name }) => name) };
+const SILENCE: NameType = { nouns: 'silence', list: async (api) => (await api.call('alerts.list', {})).silences.map(({ id }) => id) };
 const ALERTS = 'alert, alarm, notification, alerting, pager';
 
 const ABOUT_ALERTS = `active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, resolved, history, warning, attention, missed, miss, came in, received, important, serious, urgent, up, state,
   on, going, unread, unacked, acknowledged, ongoing, live, raise, trigger, about, mean, bad, send, problem, wrong, cause, still on, red, cleared`;
 
+function conditionOf({ when, problem }: OutputOf<Api['alerts.rules']>['rules'][number]): string | null {
+  return when === undefined ? (problem ?? null) : `${when.metric} ${when.operator} ${String(when.threshold)}`;
+}
+
 function alertsAnswer(
   { alerts: all }: OutputOf<Api['alerts.list']>,
-  { node, range }: { readonly node: string | undefined; readonly range: TimeRange | undefined },
+  { node, range, rule }: { readonly rule?: string; readonly node: string | undefined; readonly range: TimeRange | undefined },
 ): Answer {
   const overlaps = (from: number, to: number | null): boolean => range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
-  const alerts = all.filter(
-    ({ nodes, state, startedAt, endedAt }) =>
-      (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
-  );
-  const none = `No alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
+  const alerts = all
+    .filter((alert) => alert.rule === (rule ?? alert.rule))
+    .filter(
+      ({ nodes, state, startedAt, endedAt }) =>
+        (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
+    );
+  const none = `No ${rule === undefined ? '' : `${rule} `}alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
   return {
     text: alerts.length === 0 ? none : `${alerts.map(({ summary }) => summary).join('. ')}.`,
     rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
   };
 }
+
+const unsilence = (words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string }): AnyFrame =>
+  restatedFrame({
+    method: 'alerts.unsilence',
+    commands: ['alerts unsilence'],
+    ...words,
+    slots: { rule: { type: RULE }, node: { type: 'node' } },
+    restate: ({ rule, node }) => ({
+      sentences: async (api) =>
+        (await api.call('alerts.list', {})).silences
+          .filter((silence) => silence.rule === (rule ?? silence.rule) && silence.node === (node ?? silence.node))
+          .map(({ id }) => `end the silence ${id}`),
+      ifNone: 'there is no such silence; `robonet alerts` lists them',
+    }),
+  });
 
 export const vocabulary: Vocabulary = {
   topic: 'alerts',
@@ -75,6 +97,39 @@ export const vocabulary: Vocabulary = {
       }),
     }),
     frame({
+      method: 'alerts.list',
+      commands: ['alerts'],
+      examples: ['is the rule {rule} firing [on {node}]'],
+      nouns: ['firing, going off, active, status, why, triggered'],
+      also: `${ALERTS}, open, cause, fire`,
+      slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' } },
+      input: () => ({}),
+      answer: (list, slots) => alertsAnswer(list, { ...slots, range: undefined }),
+    }),
+    frame({
+      method: 'alerts.list',
+      commands: ['alerts'],
+      examples: ['has the rule {rule} fired [on {node}] {range}'],
+      nouns: ['=fired, =fire, went off, go off, gone off, history, been triggered, last trigger'],
+      also: `${ALERTS}, ever, when, last, often, times, why`,
+      slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' }, range: { type: 'range', fallback: 'in the last 30 days' } },
+      input: () => ({ all: true }),
+      answer: alertsAnswer,
+    }),
+    frame({
+      method: 'alerts.rules',
+      commands: ['alerts rules'],
+      examples: ['threshold of the rule {rule}'],
+      nouns: ['threshold, condition, limit, definition, defined, severity, rule'],
+      also: `${ALERTS}, configured, trigger, set to`,
+      slots: { rule: { type: RULE, isRequired: true } },
+      input: () => ({}),
+      answer: ({ rules }, { rule }) => {
+        const found = rules.find(({ name }) => name === rule);
+        return { text: found === undefined ? `There is no rule ${rule}.` : `${rule} (${found.severity}) fires on: ${conditionOf(found) ?? 'unknown'}.` };
+      },
+    }),
+    frame({
       method: 'alerts.rules',
       commands: ['alerts rules'],
       examples: ['(list|show [me]) [the] alert rules'],
@@ -89,11 +144,7 @@ export const vocabulary: Vocabulary = {
           'alert rule',
           rules.map(({ name }) => name),
         )} ${listing('receiver', receivers)}`,
-        rows: rules.map(({ name, when, problem, severity }) => ({
-          rule: name,
-          when: when === undefined ? (problem ?? null) : `${when.metric} ${when.operator} ${String(when.threshold)}`,
-          severity,
-        })),
+        rows: rules.map((rule) => ({ rule: rule.name, when: conditionOf(rule), severity: rule.severity })),
       }),
     }),
     frame({
@@ -149,6 +200,28 @@ export const vocabulary: Vocabulary = {
       slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' }, time: { type: 'duration', isRequired: true } },
       input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
       answer: (_, { rule, node, time }) => ({ text: `${rule} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.` }),
+    }),
+    frame({
+      method: 'alerts.unsilence',
+      commands: ['alerts unsilence'],
+      examples: ['end the silence {id}'],
+      verbs: 'end',
+      slots: { id: { type: SILENCE, isRequired: true } },
+      input: ({ id }) => ({ id }),
+      answer: ({ rule, node }) => ({ text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are no longer silenced.` }),
+    }),
+    unsilence({ examples: ['unmute [{rule}] alerts [on {node}]'], verbs: 'unmute, unsilence, unsnooze, un-mute', also: `${ALERTS}, again, all` }),
+    unsilence({
+      examples: ['lift the silence [of {rule}] [on {node}]'],
+      verbs: 'lift, end, cancel, remove, clear, delete',
+      nouns: ['=silence, =silences, =mute, =snooze'],
+      also: `${ALERTS}, from`,
+    }),
+    unsilence({
+      examples: ['resume [{rule}] alerts [on {node}]'],
+      verbs: 'resume, re-enable, reenable, turn on, switch on',
+      nouns: [ALERTS],
+      also: 'back, again, from',
     }),
     frame({
       method: 'alerts.notify',

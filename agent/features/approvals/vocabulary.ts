@@ -73,9 +73,9 @@ export const vocabulary: Vocabulary = {
       examples: ['show [me] the [approval] policy'],
       nouns: [
         `policy, admission, many approvals, many votes, approval rules, commands need approval, commands require approval, actions need approval, many people must approve,
-        many signatures, many approvers, many operators`,
+        many signatures, many approvers, many operators, who can join, who may join, who is allowed to join, what approvals does, which approvals does`,
       ],
-      also: 'approval, quorum, mode, needed, required, reboot, shutdown, security, open, closed, take, must, approve, sign, rule, current, risky, dangerous, wipe',
+      also: 'approval, quorum, mode, needed, required, reboot need, reboot require, reboot, shutdown, security, open, closed, take, must, approve, sign, rule, current, risky, dangerous, wipe',
       input: () => ({}),
       answer: ({ admission, voters, commands }) => ({
         text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}.`,

@@ -157,7 +157,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['app list'],
       examples: ['is {app} up to date'],
-      nouns: ['up to date, up-to-date, out of date, outdated, newer version, new version, latest version'],
+      nouns: ['up to date, up-to-date, out of date, outdated, newer version, new version, latest version, newer image, new image, updates for'],
       also: 'available, running',
       slots: { app },
       input: ({ app }) => ({ name: app }),

@@ -10,6 +10,8 @@ import {
   LATEST_WORDS,
   type NameType,
   optionWords,
+  type Restatement,
+  restatedFrame,
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -70,6 +72,13 @@ function started(_: unknown, { backup }: { readonly backup: string }): Answer {
   return { text: `The backup to ${backup} has started; \`robonet store backups\` shows how it ends.` };
 }
 
+function toEachDestination(): Restatement {
+  return {
+    sentences: async (api) => (await SCHEDULED.list(api)).map((backup) => `back up the store to ${backup}`),
+    ifNone: 'no backup is scheduled, so name a folder: "back up the store to /mnt/usb/backup"',
+  };
+}
+
 function backUp(asked: { readonly folder: string; readonly node: string | undefined }): readonly string[] {
   return ['store', 'backup', asked.folder, ...optionWords('--on', asked.node)];
 }
@@ -119,6 +128,24 @@ export const vocabulary: Vocabulary = {
       slots: { backup: { type: SCHEDULED, isRequired: true } },
       input: destinationOf,
       answer: started,
+    }),
+    restatedFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['back up the store'],
+      verbs: BACK_UP,
+      nouns: ['store, data, file, everything, now'],
+      also: CONTENTS,
+      restate: toEachDestination,
+    }),
+    restatedFrame({
+      method: 'backups.run',
+      commands: ['store backup'],
+      examples: ['run the store backup'],
+      verbs: START,
+      nouns: ['=backup, store backup, backup of store, scheduled backup'],
+      also: `${CONTENTS}, manual, manually`,
+      restate: toEachDestination,
     }),
     commandFrame({
       method: 'backups.run',

@@ -1,8 +1,8 @@
 /** Sentences about language models. */
-import { counted, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import { counted, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
 import { ABOUT_STATE, type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { DAY } from '#core/time/time.ts';
-import type { StrikerList } from './contract.ts';
+import type { StrikerList, UsageReport } from './contract.ts';
 
 const MODELS = 'model, language model, ai model, llm, striker, forge, ollama, chatbot, local model, local ai';
 const MODEL: NameType = {
@@ -11,6 +11,8 @@ const MODEL: NameType = {
   aliases: (id) => [id.replace(/:.*/, ''), id.replace(/[^a-z].*/i, '')],
 };
 
+const SPEED = 'fast, fastest, quick, quickest, slow, slowest, speed, tokens per second, throughput, performance';
+const CONTEXT = 'context, context window, context size, context length';
 const ASK = 'ask, prompt, tell';
 const TASK =
   /^(to )?(what|why|how|who|explain|give|calculate|list|name|write|summari[sz]e|translate|describe|tell|answer|suggest|draft|compose|generate|come up with)\b/i;
@@ -24,6 +26,29 @@ function modelsAnswer({ strikers, unreachable }: StrikerList, asked: { readonly 
   const none =
     asked.model === undefined ? `No language model is available${asked.node === undefined ? '' : ` on ${asked.node}`}.` : `${asked.model} is not ready.`;
   return { text: (ready.length === 0 ? none : `Available language models: ${ready.join(', ')}.`) + unknownFor(unreachable), rows };
+}
+
+/** Fastest first. */
+function specsAnswer({ strikers, unreachable }: StrikerList, { model }: { readonly model?: string }): Answer {
+  const rows = strikers
+    .flatMap(({ node, models }) => models.map((one) => ({ ...one, node })))
+    .filter(({ id }) => id === (model ?? id))
+    .toSorted((a, b) => (b.tokensPerSecond ?? 0) - (a.tokensPerSecond ?? 0))
+    .map(({ id, node, tokensPerSecond, contextTokens }) => ({ model: id, node, 'tokens/s': tokensPerSecond?.toFixed(1) ?? null, context: contextTokens }));
+  const sentences = rows.slice(0, 3).map((row) => {
+    const speed = row['tokens/s'] === null ? 'has no measured speed' : `writes ${row['tokens/s']} tokens a second`;
+    return `${row.model} on ${row.node} ${speed}, and has a context of ${counted(row.context, 'token')}.`;
+  });
+  return { text: (sentences.join(' ') || 'No language model is available.') + unknownFor(unreachable), rows };
+}
+
+function sharesOf(rows: UsageReport['rows']): string {
+  const users = [...Map.groupBy(rows, ({ user }) => user)]
+    .map(([user, own]) => ({ user, tokens: own.reduce((sum, row) => sum + row.promptTokens + row.completionTokens, 0) }))
+    .toSorted((a, b) => b.tokens - a.tokens);
+  const joules = rows.reduce((sum, row) => sum + row.joules, 0);
+  const energy = joules === 0 ? 'Their energy is unknown.' : `Strikers with a known power used ${(joules / 3_600).toFixed(1)} Wh.`;
+  return rows.length === 0 ? '' : ` By user: ${listOf(users.map(({ user, tokens }) => `${user} ${String(tokens)}`))}. ${energy}`;
 }
 
 export const vocabulary: Vocabulary = {
@@ -67,17 +92,40 @@ export const vocabulary: Vocabulary = {
       method: 'forge.list',
       commands: ['forge list'],
       examples: ['where is the model {model} running'],
-      nouns: [`${STATE_WORDS}, where, loaded, installed, serve, host, which node, which machine, which pi, we have, i have`],
+      nouns: [`${STATE_WORDS}, where, loaded, installed, serve, host, which node, which machine, which pi, we have, i have, i use, i chat, i talk, we use`],
       also: ABOUT_STATE,
       slots: { model: { type: MODEL, isRequired: true } },
       input: () => ({}),
       answer: modelsAnswer,
     }),
     frame({
+      method: 'forge.list',
+      commands: ['forge list'],
+      examples: ['how fast is the model {model}'],
+      nouns: [`${SPEED}, ${CONTEXT}`],
+      also: 'big, large, long, size, run, answer, respond, generate, support, handle, token, maximum, max',
+      slots: { model: { type: MODEL, isRequired: true } },
+      input: () => ({}),
+      answer: specsAnswer,
+    }),
+    frame({
+      method: 'forge.list',
+      commands: ['forge list'],
+      examples: ['which language model is fastest'],
+      nouns: [MODELS, `${SPEED}, ${CONTEXT}`],
+      also: 'big, large, long, size, run, answer, respond, generate, support',
+      precedes: true,
+      input: () => ({}),
+      answer: (list) => specsAnswer(list, {}),
+    }),
+    frame({
       method: 'forge.usage',
       commands: ['forge usage'],
       examples: ['[show] [the] token usage [{range}]', 'how many tokens (did (i|we) use|have (i|we) used) [{range}]'],
-      nouns: [`token, ${MODELS}, ai`, 'token, usage, used, using, spent, consumed, consumption, energy, requests, prompts, queries, stats, statistics'],
+      nouns: [
+        `token, ${MODELS}, ai`,
+        'token, usage, used, using, spent, consumed, consumption, energy, electricity, much power, power usage, power use, requests, prompts, queries, stats, statistics',
+      ],
       also: `use, most, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily, far, cost, eat, eaten, who, person, people, been,
         asked, biggest, top, amount, daily`,
       precedes: true,
@@ -90,7 +138,7 @@ export const vocabulary: Vocabulary = {
         )} in ${counted(
           rows.reduce((sum, row) => sum + row.requests, 0),
           'request',
-        )}, ${range === undefined ? 'in the last 30 days' : `counted in whole days from about ${momentWords(range.from)} until now`}.${unknownFor(unreachable)}`,
+        )}, ${range === undefined ? 'in the last 30 days' : `counted in whole days from about ${momentWords(range.from)} until now`}.${sharesOf(rows)}${unknownFor(unreachable)}`,
         rows,
       }),
     }),
@@ -109,7 +157,7 @@ export const vocabulary: Vocabulary = {
       commands: ['forge ask'],
       examples: ['ask {model} {prompt}'],
       verbs: ASK,
-      slots: { model: { type: MODEL, isRequired: true }, prompt },
+      slots: { model: { type: MODEL, isRequired: true }, prompt: { ...prompt, startsWith: /^(?!(me|us)\b)/i } },
       input: ({ model, prompt }) => ({ model, prompt }),
       answer: ({ text }) => ({ text }),
     }),

@@ -1,6 +1,6 @@
 /** Sentences about published names. */
 import { listing, listOf } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { ABOUT_STATE, type Answer, commandFrame, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import type { NameView } from './contract.ts';
 
 const HOST: NameType = {
@@ -13,6 +13,8 @@ const host = { type: HOST, isRequired: true } as const;
 const ABOUT_NAMES = `${ABOUT_STATE}, name, service, app, address, lan, network, answer, serve, served, use, using, registered, set up, configured, hold, owns, point, resolve, route, go, reach, under, stuff, thing,
         site, website, web site, page, available, host, browser, type, exist, assigned, given, advertised, announced, reachable, home, local, load, loading, open, will,
         resolving, current, ip, owner, active`;
+
+const nameOf = (hostName: string): string => hostName.replace(/\..*/, '');
 
 function stateOf({ name, links, node, problems }: NameView): string {
   const state = node === null ? 'no node answers for it' : `${node} answers for it`;
@@ -42,7 +44,7 @@ export const vocabulary: Vocabulary = {
         `published, url, domain, domain name, dns name, dns record, dns entry, local name, .local name, .local, local address, .local address, mdns name, mdns, web address, service address,
           service name, app address, addresses of services, addresses of apps, links to services, links to apps, floating ip, floating address, virtual ip, vip, ingress, proxy,
           reverse proxy, =routes, endpoint, which names, what names, list names, show names, name list, =websites, =web sites, =web pages, dns, local addresses, friendly names,
-        host names for services, shared ip, cluster ip, shared address, hostnames in use, hostnames are in use`,
+        names not resolving, names resolving, names working, host names for services, shared ip, cluster ip, shared address, hostnames in use, hostnames are in use`,
       ],
       also: ABOUT_NAMES,
       input: () => ({}),
@@ -63,9 +65,9 @@ export const vocabulary: Vocabulary = {
       commands: ['name list'],
       examples: ['status of the name {host}'],
       nouns: [
-        `${STATE_WORDS}, point, resolve, behind, answer, serve, lead, go, who, which, where, what, reach, loading, open, load, find, not, about, hold, owns, has`,
+        `${STATE_WORDS}, point, resolve, behind, answer, serve, lead, go, who, which, where, what, reach, loading, open, load, find, not, about, hold, owns, has, https, tls, ssl`,
       ],
-      also: `${ABOUT_NAMES}, ip, open, browser, phone, work, can not, connect, access`,
+      also: `${ABOUT_NAMES}, ip, open, browser, phone, work, can not, connect, access, secure`,
       slots: { host },
       input: () => ({}),
       answer: (names, { host }) => {
@@ -76,12 +78,33 @@ export const vocabulary: Vocabulary = {
       },
     }),
     frame({
+      method: 'ingress.certificate',
+      commands: ['name certificate'],
+      examples: ['show the certificate of {host}'],
+      nouns: ['certificate, cert'],
+      also: 'https, tls, ssl, use, using',
+      slots: { host },
+      input: ({ host }) => ({ name: nameOf(host) }),
+      answer: (pem, { host }) => ({
+        text: `${host} ${pem === null ? 'has no certificate' : 'has a certificate'}; \`robonet name certificate ${nameOf(host)}\` ${pem === null ? 'creates one' : 'prints it'}.`,
+      }),
+    }),
+    commandFrame({
+      method: 'secrets.set',
+      commands: ['name certificate'],
+      examples: ['turn on https for {host}'],
+      verbs: 'turn on, switch on, enable, activate, set up, add',
+      nouns: ['https, tls, ssl'],
+      slots: { host },
+      command: ({ host }) => ['name', 'certificate', nameOf(host)],
+    }),
+    frame({
       method: 'ingress.remove',
       commands: ['name remove'],
       examples: ['remove the name {host}'],
       verbs: 'remove, delete, drop, unpublish, take down, withdraw, get rid of, unregister, stop publishing, stop serving, rm',
       slots: { host },
-      input: ({ host }) => ({ name: host.replace(/\..*/, '') }),
+      input: ({ host }) => ({ name: nameOf(host) }),
       answer: (_, { host }) => ({ text: `${host} is removed.` }),
     }),
   ],

@@ -15,7 +15,8 @@ export const vocabulary: Vocabulary = {
       examples: ['list the keys'],
       nouns: [`keys, ${KV}`, `list, show, which, what, any, all, how many, dump, print, display, see, stored, ${KV}`],
       also: 'value, entry, stored, set, contents, pair, store, saved, exist, defined, inside',
-      input: () => ({}),
+      slots: { prefix: { type: 'word', after: 'starting with, beginning with, prefix, under' } },
+      input: ({ prefix }) => ({ prefix }),
       answer: ({ entries }) => ({
         text: listing(
           'key',

@@ -15,9 +15,9 @@ const EXEMPT = {
     'service run, app exec, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
-    'task, trace, alerts unsilence, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
-  'it shows, takes or signs with a credential': `secret set, store key, store s3-key *, forge api, prometheus *, approve, deny, operator key, operator add, operator revoke, context *,
-    identity *, federation *, plugin trust, plugin revoke, name certificate`,
+    'task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
+  'it shows, takes or signs with a credential': `secret set, store key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
+    identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost': 'node close, leave, secret revoke, store prune, store purged, forge remove',
   'it changes who may decide': 'policy quorum, policy admission, policy rights, node verify, node allow, alerts adopt, workflow adopt',
   'it is a repair or a drill, with checks of its own': `voters repair, voters follow, sentinel undo, state dismiss, service dismiss, volume dismiss, workflow restore, alerts restore,

@@ -29,6 +29,10 @@ const values: Record<string, readonly (readonly Row[])[]> = {
 let agent: FakeAgent;
 afterEach(() => agent.stop());
 
+/** An unknown word may be a name, so the names are listed before it is refused. */
+const LISTS_NAMES = /^(status\.features|\w+\.list|plugins\.manifests|alerts\.rules|services\.history|pools\.status)$/;
+const callsBesideNames = (): readonly string[] => agent.calls.map(([method]) => method).filter((method) => !LISTS_NAMES.test(method));
+
 async function said(...words: readonly string[]): Promise<{ readonly code: number; readonly out: string; readonly err: string }> {
   agent = await startFakeAgent({
     status: () =>
@@ -172,7 +176,7 @@ describe('robonet do', () => {
   ])('%s: nothing is asked and nothing is done (K-15)', async (sentence, exit, words) => {
     const { code, err } = await said(sentence);
     expect([code, err]).toEqual([exit, expect.stringContaining(words)]);
-    expect(agent.calls.map(([method]) => method)).toEqual(['status']);
+    expect(callsBesideNames()).toEqual(['status']);
   });
 });
 
@@ -305,7 +309,7 @@ describe('a language model (K-33)', () => {
     ['fails the type check', [all, { ...act('reboot'), risk: 'none' }]],
   ])('has its graph refused: %s', async (why, steps) => {
     expect(await withModel(plan(...steps), 'who is sweating?')).toMatchObject({ code: 65, out: '', err: expect.stringContaining(why) });
-    expect(agent.calls.map(([method]) => method)).toEqual(['status']);
+    expect(callsBesideNames()).toEqual(['status']);
   });
 
   it.each<readonly [string, RequestListener]>([
@@ -328,6 +332,6 @@ describe('a language model (K-33)', () => {
   ])('that %s changes nothing', async (_, answer) => {
     const { code, out } = await withModel(answer, 'who is sweating?');
     expect([code, out]).toEqual([65, '']);
-    expect(agent.calls.map(([method]) => method)).toEqual(['status']);
+    expect(callsBesideNames()).toEqual(['status']);
   });
 });

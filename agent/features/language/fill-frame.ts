@@ -191,7 +191,9 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
     const bits = isChange ? 0 : nouns.reduce((all, list, index) => all | (list.has(key) || list.has(gram.exact) ? 2 << index : 0), 0);
     const nounScore = bits === 0 ? 0 : scoreOfNoun(key);
     if (bits !== 0) moves.push({ next, score: nounScore, bits });
-    const isOwn = also.has(key) || slots.some((slot) => isNameType(slot.type) && slot.words.has(key));
+    // In "cancel the queued jobs", "queued" is not the noun "queue".
+    const isParticiple = verbs.size > 0 && /[^e]ed$/.test(gram.text);
+    const isOwn = also.has(key) || (!isParticiple && slots.some((slot) => isNameType(slot.type) && slot.words.has(key)));
     const isFree = bits === 0 && !isOwn && !FILLER_KEYS.question.has(key);
     for (const slot of slots) {
       const found = isChange && !isNameType(slot.type) ? undefined : valueAt(slot, gram, at, isFree && !isChange, said, search);
@@ -216,7 +218,7 @@ function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): 
   const [before, after] = [said.grams[at - 1]?.[0]?.text, said.grams[next]?.[0]?.text ?? ''];
   if (/^(was|were)$/.test(text)) return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
   if (/^(if|whether)$/.test(text)) return before !== undefined && !ASKS_WHETHER.test(before) && !/^(it|they)$/.test(after);
-  if (text === 'who') return /[^e]ed$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
+  if (text === 'who') return /[^e]ed$|^(can|may)$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
   return text === 'will';
 }
 
@@ -264,6 +266,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
       return found(gram.nodes.length === 1 || (type === 'nodes' && gram.nodes.length > 1) ? gram.nodes : undefined);
     }
     case 'number':
+      if (slot.notAfter?.test(previous) === true) return undefined;
+      if (text === 'single') return { values: [1], typed: '1', next, score: SCORES.unlisted };
       return found(/^(\d+|one)$/.test(text) ? [text === 'one' ? 1 : Number(text)] : undefined);
     case 'duration':
       // "In 2 hours" says when, not for how long.

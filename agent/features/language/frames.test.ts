@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { blindSentences, verdictOf } from '#test/kit/blind-sentences.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpus, corpusLexicon } from '#test/kit/sentences.ts';
@@ -37,6 +38,14 @@ test('sentences reach their methods with valid input', async () => {
   expect(wrong).toEqual([]);
 });
 
+test('an order that is restated shows the sentence that will run, and has no plan if the state cannot be read', async () => {
+  expect((await readOnNamedMesh('add another web replica')).sentence).toBe('scale web to 3 replicas');
+  const api = { call: (method) => (method === 'backups.list' ? Promise.reject(new Fault('RN-CLI-001', 'no answer')) : namesApi.call(method)) };
+  expect(await interpret('take a backup', { lexicon: namedLexicon, now: NOW }, features, api)).toMatchObject({
+    message: expect.stringContaining('cannot be read now'),
+  });
+});
+
 test('a correction may change only what the answer is about', async () => {
   expect((await readOnNamedMesh('no, I meant the laptop', 'what services run on nas')).sentence).toBe('what services run on laptop');
   expect((await readOnNamedMesh('what about attic?', 'show the alerts on nas')).sentence).toBe('show the alerts on attic');
@@ -44,7 +53,7 @@ test('a correction may change only what the answer is about', async () => {
 
 test('no sentence of the blind sets gets a wrong plan', async () => {
   const wrong = [];
-  for (const one of [1, 2, 3, 4].flatMap((set) => blindSentences(`typed-${set}`)))
+  for (const one of [1, 2, 3, 4, 5].flatMap((set) => blindSentences(`typed-${set}`)))
     if (!/^(right|declined)$/.test(verdictOf(one, await readOnNamedMesh(one.sentence)))) wrong.push(one.sentence);
   expect(wrong).toEqual([]);
 });
@@ -74,7 +83,19 @@ test('frames change no plan of the machine queries on a mesh without names', asy
   const api = {
     call: () =>
       Promise.resolve(
-        Object.assign([], { workflows: [], runs: [], pools: [], objects: [], folders: [], entries: [], nodes: [], alerts: [], rules: [], strikers: [] }),
+        Object.assign([], {
+          workflows: [],
+          runs: [],
+          pools: [],
+          objects: [],
+          folders: [],
+          entries: [],
+          nodes: [],
+          alerts: [],
+          silences: [],
+          rules: [],
+          strikers: [],
+        }),
       ),
   };
   const changed = [];

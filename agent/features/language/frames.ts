@@ -149,12 +149,13 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
   if (best === undefined) return matches.length === 0 ? undefined : rejectQuestion(said.grams[0]?.[0]?.text ?? '');
   // Of one feature's questions, the first declared is the most general.
   const meaningOf = ({ compiled, fills }: Match): string => JSON.stringify([compiled.frame.method, compiled.frame.commands, fills.map(({ values }) => values)]);
+  // "Run the backup" means a workflow of that name rather than an unnamed destination.
+  const isOtherOperation = ({ compiled: { frame } }: Match): boolean => frame.method !== best.compiled.frame.method && frame.restate === undefined;
   const rivals = others.filter(
     (other) =>
       meaningOf(other) !== meaningOf(best) &&
       (isOrder(other) || other.compiled.topic !== best.compiled.topic) &&
-      (other.score === best.score ||
-        (best.score - other.score <= CLOSE_SCORES && isOrder(other) && other.compiled.frame.method !== best.compiled.frame.method)),
+      (other.score === best.score || (best.score - other.score <= CLOSE_SCORES && isOrder(other) && isOtherOperation(other))),
   );
   if (rivals.length > 0) offer('this can mean several things.', said, ...[best, ...rivals].map(({ compiled, fills }) => wordingOf(compiled, fills)));
   const { compiled, fills } = best;
@@ -179,6 +180,7 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
       isReadOnly: !isOrder(best),
       isStream: frame.isStream === true,
       command: frame.command?.(slots),
+      restatement: frame.restate?.(slots),
       answer: (output, context) => frame.answer(output, slots, context),
     },
   };

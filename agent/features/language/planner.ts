@@ -4,7 +4,7 @@ import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
-import type { NameType } from '#agent/platform/vocabulary.ts';
+import type { NameType, Restatement } from '#agent/platform/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
 import { type CompiledFrame, compileFrame, isNameType, type Names } from './frame-words.ts';
@@ -15,7 +15,7 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { paraphrase } from './paraphrase.ts';
-import { analyse, type Declared, mayHideName, readSentence, respellings } from './read-sentence.ts';
+import { analyse, type Declared, hasUnknownWord, mayHideName, readSentence } from './read-sentence.ts';
 import { changesSomething, type Reading, type Rejection } from './reading.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 
@@ -47,6 +47,30 @@ export async function interpret(
   features: readonly Feature[],
   api: ApiCaller,
   previous?: string,
+): Promise<Reading> {
+  const reading = await readInAnyWording(sentence, mesh, features, api, previous);
+  const restatement = reading.kind === 'graph' ? reading.intent?.restatement : undefined;
+  return restatement === undefined ? reading : readRestated(restatement, mesh, features, api);
+}
+
+async function readRestated(restatement: Restatement, mesh: Pick<Mesh, 'lexicon' | 'now'>, features: readonly Feature[], api: ApiCaller): Promise<Reading> {
+  const type: NameType = { nouns: '', list: (lister) => restatement.sentences(lister) };
+  const sentences = (await loadNames([type], api, mesh.lexicon)).get(type);
+  if (sentences === undefined) return { kind: 'unclear', message: 'this depends on the state of the mesh, which cannot be read now', choices: [] };
+  const [sentence] = sentences;
+  if (sentence === undefined) return { kind: 'unclear', message: restatement.ifNone, choices: [] };
+  if (sentences.length > 1) return { kind: 'unclear', message: 'this can mean several things.', choices: sentences.slice(0, LIMITS.choicesMax) };
+  const reading = await readWithNames(sentence, mesh, features, api, undefined);
+  if (reading.kind !== 'graph') return reading;
+  return reading.intent?.restatement === undefined ? { ...reading, sentence } : { kind: 'unclear', message: restatement.ifNone, choices: [] };
+}
+
+async function readInAnyWording(
+  sentence: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous: string | undefined,
 ): Promise<Reading> {
   const reading = await readWithNames(sentence, mesh, features, api, previous);
   if (reading.kind === 'graph' || sentence.length > LIMITS.correctedCharactersMax) return reading;
@@ -86,11 +110,10 @@ async function readWithNames(
   const read = (names: Names): Reading => readSentence(sentence, lexicon, { frames, intents, names, now, analysis }, previous);
   const first = read(needed);
   if (first.kind === 'graph' && first.corrections === undefined) return first;
-  // In "stauts of web", the typo hides which names are needed.
-  const respelt = respellings(sentence, lexicon, { frames, intents, names: needed, now }).map((text) => analyse(text, lexicon, now));
-  const hidden = respelt.flatMap((one) => (one.said === undefined ? [] : typesNeeded(one.said, frames, one.own.kind !== 'graph')));
+  // An unknown word may be a name, which must not be corrected or blamed, or a typo that hides which names are needed.
+  const hidden = hasUnknownWord(sentence, lexicon, { frames, intents, names: needed, now }) ? nameTypesOf(frames) : [];
   const further = await loadNames(
-    [...new Set(hidden)].filter((type) => !types.has(type)),
+    hidden.filter((type) => !types.has(type)),
     api,
     lexicon,
   );

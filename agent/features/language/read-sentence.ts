@@ -56,9 +56,8 @@ export function readSentence(sentence: string, lexicon: Lexicon, declared = NOTH
   return corrected(sentence, typos, parse) ?? withChoices(declared.frames.length === 0 ? exact : blaming(exact, unknown), sentence, typos, parse);
 }
 
-/** The sentence with one likely typo corrected, for each such typo. */
-export function respellings(sentence: string, lexicon: Lexicon, declared: Declared): readonly string[] {
-  return spellingOf(sentence, lexicon, declared).typos.flatMap(({ word, likely }) => likely.map((text) => applyEdits(sentence, [{ ...word, text }])));
+export function hasUnknownWord(sentence: string, lexicon: Lexicon, declared: Declared): boolean {
+  return unknownWordsOf(sentence, lexicon, declared).unknown.length > 0;
 }
 
 /** A word that only the features know, such as the name of a service, is not why the sentence failed. */
@@ -212,11 +211,11 @@ function checked(graph: Graph, lexicon: Lexicon): Graph {
   return fault === undefined ? graph : ask(fault);
 }
 
-function spellingOf(
+function unknownWordsOf(
   sentence: string,
   lexicon: Lexicon,
   { frames, intents, names }: Declared,
-): { readonly unknown: readonly Word[]; readonly typos: readonly Typo[] } {
+): { readonly unknown: readonly Word[]; readonly dictionary: Dictionary } {
   const builtIn = dictionaries.get(lexicon.verbs) ?? dictionaryOf(lexicon);
   dictionaries.set(lexicon.verbs, builtIn);
   const declared = intents.flatMap(({ templates, lists }) => [...templates.flatMap(literalsOf), ...Object.values(lists).flat()]);
@@ -224,8 +223,9 @@ function spellingOf(
   frameWords.set(frames, framed);
   const meshWords = new Set([...lexicon.words('mesh'), ...declared]);
   const live = new Set([...meshWords, ...[...names.values()].flat()]);
+  const aliases = new Set([...names].flatMap(([type, list]) => list.flatMap((name) => type.aliases?.(name) ?? [])));
   const dictionary: Dictionary = {
-    has: (word) => builtIn.has(word) || live.has(word) || framed.words.has(word),
+    has: (word) => builtIn.has(word) || live.has(word) || aliases.has(word) || framed.words.has(word),
     words: () => [...builtIn, ...live, ...framed.words],
     // The frames have so many words that two slips would reach one from most other words.
     allowsTwoSlips: (word) => !framed.words.has(word) || meshWords.has(word) || (lexicon.get(word)?.kind ?? 'change') !== 'change',
@@ -233,6 +233,11 @@ function spellingOf(
   const unknown = (utteranceOf(sentence, lexicon)?.words ?? []).filter(
     ({ text }) => !dictionary.has(text) && lexicon.get(text) === undefined && !FILLER_KEYS.question.has(stemOf(text)) && !framed.stems.has(stemOf(text)),
   );
+  return { unknown, dictionary };
+}
+
+function spellingOf(sentence: string, lexicon: Lexicon, declared: Declared): { readonly unknown: readonly Word[]; readonly typos: readonly Typo[] } {
+  const { unknown, dictionary } = unknownWordsOf(sentence, lexicon, declared);
   const typos = (unknown.length > LIMITS.typosMax ? [] : unknown).flatMap((word) => {
     const suggestion = suggest(word.text, dictionary, lexicon);
     return suggestion === undefined ? [] : [{ word, ...suggestion }];

@@ -1,6 +1,6 @@
 /** The possible results of parsing a sentence. */
 import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
-import type { Answer, AnswerContext } from '#agent/platform/vocabulary.ts';
+import type { Answer, AnswerContext, Restatement } from '#agent/platform/vocabulary.ts';
 
 export interface PlanReading {
   readonly kind: 'graph';
@@ -18,6 +18,8 @@ export interface PlanReading {
     readonly isStream?: boolean;
     /** The command line that carries it out, without `robonet`. */
     readonly command?: readonly string[] | undefined;
+    /** `interpret` replaces such a plan, so it is never run. */
+    readonly restatement?: Restatement | undefined;
     answer(output: unknown, context: AnswerContext): Answer | Promise<Answer>;
   };
 }

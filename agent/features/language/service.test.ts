@@ -127,6 +127,18 @@ it('a sentence that stands for a command runs it in a terminal, and names it els
   expect(await count()).toBe(before + 1);
 });
 
+it('an order that depends on the present state runs as the sentence that was shown', async () => {
+  const { client } = attic();
+  await client.call('services.apply', { name: 'web', spec: { command: ['true'], replicas: 0, needs: 'room=nowhere' }, skipPlacement: true });
+  const id = await idOf('add a replica to web');
+  await run('add a replica to web', id);
+  await expect(run('add a replica to web', id)).rejects.toThrow();
+  expect(await client.call('services.list', { name: 'web' })).toMatchObject([{ spec: { replicas: 1 } }]);
+  await client.call('alerts.silence', { node: 'shed', forMs: 60_000 });
+  expect((await attic().robonet(['do', '--yes', 'unmute the alerts on shed'])).code).toBe(0);
+  expect((await client.call('alerts.list', {})).silences).toEqual([]);
+});
+
 it('robonet do --save writes a workflow and runs nothing', async () => {
   const path = join(mkdtempSync(join(tmpdir(), 'save-')), 'nightly.yaml');
   expect((await attic().robonet(['do', 'every night reboot shed if it is hot', '--save', path])).code).toBe(0);

@@ -30,7 +30,16 @@ const SYNONYMS: Readonly<Record<string, string>> = {
     'last time i looked': 'last 30 days',
   },
   ...{ 'while we were away': 'last 30 days', 'while we were out': 'last 24 hours', 'while we were on holiday': 'last 30 days', 'while we slept': 'last night' },
-  ...{ 'of week': 'last 7 days', 'of month': 'last 30 days', 'of day': 'today', 'of night': 'last night', 'during day': 'today', 'over week': 'last 7 days' },
+  ...{
+    'for week': 'last 7 days',
+    'for month': 'last 30 days',
+    'of week': 'last 7 days',
+    'of month': 'last 30 days',
+    'of day': 'today',
+    'of night': 'last night',
+    'during day': 'today',
+    'over week': 'last 7 days',
+  },
   ...{ 'in morning': 'this morning', 'other day': 'last 7 days', 'these last days': 'last 7 days', 'last days': 'last 7 days', 'recent days': 'last 7 days' },
   ...{
     'last hours': 'last 6 hours',

@@ -1,6 +1,6 @@
 /** Sentences about the metrics history. */
 import { isWithin, listOf, momentWords } from '#agent/platform/answers.ts';
-import { type Answer, type AnswerContext, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { type Answer, type AnswerContext, commandFrame, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
@@ -23,6 +23,8 @@ const ALSO = `${CHART}, history, use, usage, used, using, high, highest, max, ma
   getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok, ever, top, record, biggest, largest, much, lot, jump, drop, fall,
         shrink, gone up, gone down, gotten, behave, like, higher, lower, worse, better, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
         run out, running out, nearly, almost, hard, work`;
+/** "Prometheus" alone may be a service. */
+const ENDPOINT = 'prometheus endpoint, prometheus exporter, prometheus export, prometheus metrics, metrics endpoint, scrape endpoint';
 const lastHour = { type: 'range', fallback: 'in the last hour' } as const;
 const measures = { type: { choices: MEASURES } } as const;
 
@@ -141,6 +143,34 @@ export const vocabulary: Vocabulary = {
           rows,
         };
       },
+    }),
+    frame({
+      method: 'metrics.endpoint',
+      commands: ['prometheus status'],
+      examples: ['status of the prometheus endpoint'],
+      nouns: [`${ENDPOINT}, exported to prometheus, prometheus scrape`],
+      also: 'status, enabled, disabled, turned on, switched on, off, open, active, running, listening, up, working, url, address, port, metrics, config, configuration',
+      input: () => ({}),
+      // The token stays out of an answer, which may be read aloud.
+      answer: ({ enabled, urls, error }, _, { self }) => ({
+        text: `The Prometheus endpoint of ${self} ${enabled ? (error === null ? `is at ${listOf(urls)}; \`robonet prometheus status\` prints its scrape configuration` : `is not listening: ${error}`) : 'is off'}.`,
+      }),
+    }),
+    commandFrame({
+      method: 'metrics.serve',
+      commands: ['prometheus enable'],
+      examples: ['turn on the prometheus endpoint'],
+      verbs: 'turn on, switch on, enable, activate, start, expose',
+      nouns: [ENDPOINT],
+      command: () => ['prometheus', 'enable'],
+    }),
+    commandFrame({
+      method: 'metrics.serve',
+      commands: ['prometheus disable'],
+      examples: ['turn off the prometheus endpoint'],
+      verbs: 'turn off, switch off, disable, deactivate, stop, close',
+      nouns: [ENDPOINT],
+      command: () => ['prometheus', 'disable'],
     }),
   ],
 };

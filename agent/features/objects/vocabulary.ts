@@ -128,7 +128,7 @@ export const vocabulary: Vocabulary = {
       examples: ['is my data safe', 'are [all] my files (safe|replicated|okay)'],
       nouns: [
         `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
-          corrupted, damaged, rebuild, rebuilding, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
+          corrupted, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
         fully replicated, at least 2 copies, 2 copies, 3 copies`,
       ],
       also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer, too few, finished, done, all, saved, stored, place, more than one, second,
@@ -230,10 +230,11 @@ export const vocabulary: Vocabulary = {
       commands: ['store retention'],
       examples: ['how long are old versions kept'],
       nouns: ['retention, how long', 'retention, version, deleted'],
+      slots: { folder: { type: FOLDER } },
       also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting, will, before, gone, trash, recoverable, days, history`,
       input: () => ({}),
       answer: ({ keepMs, folders }) => ({
-        text: `Replaced and deleted versions are kept for ${formatDuration(keepMs)}${folders.length === 0 ? '' : `, except in ${listOf(folders.map(({ folder }) => folder))}`}.`,
+        text: `Replaced and deleted versions are kept for ${formatDuration(keepMs)}${folders.length === 0 ? '' : `, except in ${listOf(folders.map((one) => `${one.folder} (${formatDuration(one.keepMs)})`))}`}.`,
         rows: folders.map((one) => ({ folder: one.folder, kept: formatDuration(one.keepMs) })),
       }),
     }),

@@ -1,5 +1,5 @@
 /** Sentences about plugins. Their queries reach sentences through `queries.installed`. */
-import { listing, listOf } from '#agent/platform/answers.ts';
+import { isWithin, listing, listOf, rangeWords } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
@@ -45,8 +45,8 @@ export const vocabulary: Vocabulary = {
       commands: ['plugin list', 'plugin show'],
       examples: ['(list|show [me]) [the] plugins', '(what|which) plugins (are installed|do we have)', 'is the {name} plugin (running|working|okay)'],
       nouns: [PLUGIN.nouns],
-      also: `${ABOUT_STATE}, installed, enabled, disabled, loaded, version, suspended, paused, deployed, added, misbehaving, use, using, permission, allowed, access, was, run,
-        turned on, switched on, activated, present, doing, rights, allowed to do, sandbox, old`,
+      also: `${ABOUT_STATE}, installed, enabled, disabled, loaded, version, suspended, paused, deployed, added, misbehaving, use, using, was, run,
+        turned on, switched on, activated, present, doing, old`,
       slots: { name: { type: PLUGIN }, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: overview,
@@ -63,6 +63,25 @@ export const vocabulary: Vocabulary = {
     }),
     frame({
       method: 'plugins.list',
+      commands: ['plugin show'],
+      examples: ['permissions of the plugin {name}'],
+      nouns: [
+        'permission, rights, privileges, access, allowed, allowed to do, sandbox, tier, who signed, signer, signed, author, who wrote, rating, risky, trustworthy',
+      ],
+      also: 'granted, run, use, ask, require, network, file, who, level, special, extra',
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: async ([plugin], { name }) => {
+        if (plugin === undefined) return { text: `${name} is not installed.` };
+        const { manifest, signer, rating } = plugin;
+        const signed = signer === null ? 'is unsigned' : `is signed by ${signer.name}`;
+        const { listPermissions } = await import('./model/manifest.ts');
+        const permissions = listPermissions(manifest).join('; ') || 'none';
+        return { text: `${name} runs at tier ${String(manifest.tier)} and ${signed}. Permissions: ${permissions}. Rating: ${rating.text}.` };
+      },
+    }),
+    frame({
+      method: 'plugins.list',
       commands: ['plugin list'],
       examples: ['any plugin errors'],
       nouns: [PLUGIN.nouns, 'error'],
@@ -76,12 +95,17 @@ export const vocabulary: Vocabulary = {
       examples: ['logs of the plugin {name}'],
       nouns: [`${LOG_WORDS}, error`],
       also: ABOUT_LOGS,
-      slots: { name },
+      slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ name, on: [], lines: 50, follow: false }),
-      answer: (lines, { name }) => ({
-        text: `${name} ${lines.length === 0 ? 'has logged nothing.' : `last logged: ${lines.at(-1)?.text ?? ''}`}`,
-        rows: lines.map(({ node, text }) => ({ node, text })),
-      }),
+      answer: (all, { name, range }) => {
+        const lines = all.filter(({ at }) => isWithin(at, range));
+        const last = lines.at(-1);
+        const none = range === undefined ? `${name} has logged nothing.` : `The latest log of ${name} has no line${rangeWords(range)}.`;
+        return {
+          text: last === undefined ? none : `${name} last logged${rangeWords(range)}: ${last.text}`,
+          rows: lines.map(({ node, text }) => ({ node, text })),
+        };
+      },
     }),
     frame({
       method: 'plugins.rollback',

@@ -1,6 +1,6 @@
 /** Sentences about pools. */
 import { counted, listing, listOf } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, type Answer, commandFrame, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { ABOUT_STATE, type Answer, commandFrame, frame, type NameType, restatedFrame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { PoolView } from './contract.ts';
@@ -24,8 +24,10 @@ const STATES = {
   parked: 'parked',
   cancelled: 'cancelled',
 };
+const CANCEL = 'cancel, abort, clear, empty, flush, clear out, purge, drop, scrap, discard, throw away, call off, kill all jobs, stop all jobs';
+const CANCELLABLE = ['waiting', 'running', 'parked'] as const;
 const JOBS_SHOWN = 50;
-const FAILED_JOBS = `failed, failure, parked, stuck, crashed, job, item, task, ones, all, that, again, from, everything that failed, whatever failed, what failed, errored, broken,
+const FAILED_JOBS = `failed, failure, parked, stuck, crashed, job, item, task, ones, all, everything, that, again, from, everything that failed, whatever failed, what failed, errored, broken,
         error, which failed, that failed, that did not work, those, once more, one more time, dead, bad, unsuccessful, failing`;
 
 function paceOf(unfinished: number, workers: PoolView['workers']): string {
@@ -38,7 +40,7 @@ function paceOf(unfinished: number, workers: PoolView['workers']): string {
 function statusOf({ pools }: { readonly pools: readonly PoolView[] }): Answer {
   const sentences = pools.map(
     ({ name, jobs, workers }) =>
-      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')} and ${String(jobs.failed + jobs.parked)} failed.${paceOf(jobs.waiting + jobs.running, workers)}`,
+      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')}${jobs.waiting === 0 ? '' : ` (${String(jobs.waiting)} waiting)`} and ${String(jobs.failed + jobs.parked)} failed.${paceOf(jobs.waiting + jobs.running, workers)}`,
   );
   return {
     text: sentences.join(' ') || 'There are no pools.',
@@ -75,7 +77,7 @@ export const vocabulary: Vocabulary = {
       isStream: true,
       commands: ['pool jobs'],
       examples: ['list the [{state}] jobs of the pool {pool}'],
-      nouns: ['list, which, show, why, see, what', 'job, item, failure'],
+      nouns: ['list, which, show, why, see, what', 'job, item, failure, result'],
       also: 'error, went wrong, was, were, that, still, reason, cause, ones',
       slots: { pool, state: { type: { choices: STATES } } },
       input: ({ pool, state = [] }) => ({ pool, state: state.length === 1 ? JOB_STATES.find((one) => one === state[0]) : undefined }),
@@ -116,11 +118,28 @@ export const vocabulary: Vocabulary = {
       method: 'pools.cancel',
       commands: ['pool cancel'],
       examples: ['cancel all jobs in the pool {pool}'],
-      verbs: 'cancel, abort, clear, empty, flush, clear out, purge, drop, scrap, discard, throw away, call off, kill all jobs, stop all jobs',
+      verbs: CANCEL,
       also: 'job, backlog, all, everything, remaining, unfinished, outstanding, rest, left, whole, entire, work, from, that is left, what is left',
       slots: { pool },
       input: ({ pool }) => ({ pool }),
       answer: ({ count }) => ({ text: `Cancelled ${counted(count, 'job')}.` }),
+    }),
+    restatedFrame({
+      method: 'pools.cancel',
+      commands: ['pool cancel'],
+      examples: ['cancel the {state} jobs in the pool {pool}'],
+      verbs: CANCEL,
+      also: 'job, all, everything, from',
+      slots: { pool, state: { type: { choices: STATES }, isRequired: true } },
+      restate: ({ pool, state }) => ({
+        // A pool cancels all its unfinished jobs or those with given ids, but none by state.
+        sentences: async (api) =>
+          (await api.call('pools.status', {})).pools
+            .filter(({ name, jobs }) => name === pool && CANCELLABLE.every((one) => jobs[one] === 0 || state.includes(one)))
+            .filter(() => state.every((said) => CANCELLABLE.some((one) => one === said)))
+            .map(() => `cancel all jobs in the pool ${pool}`),
+        ifNone: `a sentence cannot cancel only these jobs. "Cancel all jobs in ${pool}" cancels the waiting, running and parked ones; \`robonet pool cancel\` also takes ids`,
+      }),
     }),
     frame({
       method: 'pools.drain',

@@ -11,14 +11,19 @@ export const vocabulary: Vocabulary = {
       examples: ['list the secrets'],
       nouns: ['secrets'],
       also: 'stored, set, defined, name, saved, configured, kept, available, access, known, read, readable, use, available to, vault',
+      slots: { node: { type: 'node' } },
       input: () => ({}),
-      answer: (secrets) => ({
-        text: listing(
+      answer: (all, { node }) => {
+        const secrets = all.filter(({ nodes }) => node === undefined || nodes.includes(node));
+        const names = listing(
           'secret',
           secrets.map(({ name }) => name),
-        ),
-        rows: secrets.map(({ name, nodes }) => ({ secret: name, 'readable on': nodes.join(', ') })),
-      }),
+        );
+        return {
+          text: node === undefined ? names : `Readable on ${node}: ${names}`,
+          rows: secrets.map(({ name, nodes }) => ({ secret: name, 'readable on': nodes.join(', ') })),
+        };
+      },
     }),
   ],
 };

@@ -12,6 +12,8 @@ import {
   LOG_WORDS,
   type NameType,
   optionWords,
+  type Restatement,
+  restatedFrame,
   STATE_WORDS,
   type TimeRange,
   type Vocabulary,
@@ -41,6 +43,9 @@ const STATELESS: NameType = {
 };
 const REPLICAS = 'replica, copy, instance';
 const EVERYWHERE = 'all nodes, every node, all machines, every machine, everywhere, across mesh, across cluster';
+/** "Add replicas up to 3" gives a total. */
+const step = { type: 'number', notAfter: /^(to|of|for|replica|instance)$/ } as const;
+const requiredStep = { ...step, isRequired: true } as const;
 const count = { type: 'number', isRequired: true } as const;
 
 function stateOf({ name, state, replicas, spec, unplaced, stalled }: ServiceView): string {
@@ -87,6 +92,24 @@ function problemsOf(
 }
 
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
+
+/** Never to zero: that takes the service down, and must be said. */
+function scaledBy(name: string, change: number): Restatement {
+  return {
+    sentences: async (api) =>
+      (await api.call('services.list', {}))
+        .filter((service) => service.name === name && service.spec.replicas + change > 0)
+        .map(({ spec }) => `scale ${name} to ${counted(spec.replicas + change, 'replica')}`),
+    ifNone: `${name} would have no replica left; "scale ${name} to 0" does that`,
+  };
+}
+
+function publish({ name, as }: { readonly name: string; readonly as: string | undefined }): readonly string[] {
+  const label = as?.replace(/\.local$/, '');
+  const flag = /^[\d.]+$/.test(label ?? '') ? '--address' : label?.includes('.') === true ? '--domain' : '--name';
+  return ['service', 'update', name, '--publish', ...optionWords(flag, label)];
+}
+
 const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, { name }: { name: string }): Answer => ({
   text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unknownFor(unconfirmed)}`,
 });
@@ -147,7 +170,7 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [
         `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
-          started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, finished, done, came back, come back, not load,
+          started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
         not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, slow, sluggish, flaky`,
       ],
       also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
@@ -229,14 +252,29 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'services.list',
       commands: ['service list'],
+      examples: ['what image does {name} run'],
+      nouns: ['what image, which image, what command, which command, image of, command of, command line'],
+      also: 'run, use, using, container, docker, start, execute',
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: ([service], { name }) => {
+        if (service === undefined) return { text: `${name} is gone.` };
+        const { command, containers = {} } = service.spec;
+        const images = Object.values(containers).map(({ image }) => image);
+        return { text: images.length === 0 ? `${name} runs the command \`${command.join(' ')}\`.` : `${name} runs ${listOf(images)}.` };
+      },
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
       examples: ['what is the address of {name}', 'how do i reach [the] {name}'],
       nouns: [
-        `url, link, address, web address, ip, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, by name, https,
+        `url, link, address, web address, ip, floating ip, floating address, hostname, host name, domain, dns name, what name, which name, endpoint, published, exposed, accessible, reach, access, browser, by name, https, tls, ssl,
           i open, i reach, i access, i get to, i connect to, i browse to, i visit, to reach, to open, to access, i type, to type, i find, i use, i go to, i log in, i see,
         we open, we reach, we access, get to, web page, web interface, where to go, from lan, from network, from phone, from browser, on lan, have name, has name, its name`,
       ],
       also: `under, name, use, using, local, lan, network, outside, phone, page, point, available, reachable, ui, set up, enabled, open, type, go, enter, bookmark, tablet, tv,
-        computer, should, work, secure, http, visit, connect, public, internal, browse, full`,
+        computer, should, work, secure, served, http, visit, connect, public, internal, browse, full`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ([service], { name }) => {
@@ -324,6 +362,66 @@ export const vocabulary: Vocabulary = {
       input: ({ name, replicas }) => ({ name, replicas }),
       answer: scaled,
     }),
+    restatedFrame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['add [{count}] replicas to {name}'],
+      verbs: 'add',
+      nouns: [REPLICAS],
+      also: 'more, another, extra, additional, new, further',
+      slots: { name, count: step },
+      restate: ({ name, count = 1 }) => scaledBy(name, count),
+    }),
+    restatedFrame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['run [{count}] more replicas of {name}'],
+      verbs: 'run, start, spin up, launch, give, want, create, deploy, bring up, fire up',
+      nouns: [REPLICAS, 'more, another, extra, additional'],
+      also: 'running',
+      slots: { name, count: step },
+      restate: ({ name, count = 1 }) => scaledBy(name, count),
+    }),
+    restatedFrame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['scale {name} up by {count}'],
+      verbs: 'scale up, scale out, increase, grow, bump, bump up, raise',
+      nouns: ['by'],
+      also: `${REPLICAS}, more, number of, count`,
+      slots: { name, count: requiredStep },
+      restate: ({ name, count }) => scaledBy(name, count),
+    }),
+    restatedFrame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['scale {name} down by {count}'],
+      verbs: 'scale down, scale back, decrease, shrink, reduce, lower, cut',
+      nouns: ['by'],
+      also: `${REPLICAS}, number of, count`,
+      slots: { name, count: requiredStep },
+      restate: ({ name, count }) => scaledBy(name, -count),
+    }),
+    restatedFrame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['remove {count} replicas from {name}'],
+      verbs: 'remove, take away',
+      nouns: ['replica, instance'],
+      also: 'from',
+      slots: { name, count: requiredStep },
+      restate: ({ name, count }) => scaledBy(name, -count),
+    }),
+    restatedFrame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['remove a replica from {name}'],
+      verbs: 'remove, take away, drop',
+      nouns: ['=replica'],
+      also: 'from',
+      slots: { name },
+      restate: ({ name }) => scaledBy(name, -1),
+    }),
     frame({
       method: 'services.rollback',
       commands: ['service update', 'app rollback'],
@@ -387,7 +485,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'publish, expose, announce, advertise',
       also: 'lan, network, local network, home network, by name, with name, on name, to everyone at home',
       slots: { name, as: { type: 'word', after: 'as, at, under, under name, with name' } },
-      command: ({ name, as }) => ['service', 'update', name, '--publish', ...optionWords('--name', as?.replace(/\.local$/, ''))],
+      command: publish,
     }),
     commandFrame({
       method: 'services.apply',
@@ -399,7 +497,26 @@ export const vocabulary: Vocabulary = {
       ],
       also: 'lan, network, local network, home network, by name, its own, from, nice, friendly, proper, browser, other devices, phone, tablet, tv',
       slots: { name, as: { type: 'word', after: 'as, at, under, name, address, hostname, url' } },
-      command: ({ name, as }) => ['service', 'update', name, '--publish', ...optionWords('--name', as?.replace(/\.local$/, ''))],
+      command: publish,
+    }),
+    commandFrame({
+      method: 'services.apply',
+      commands: ['service update'],
+      examples: ['change the address of {name} to {as}'],
+      verbs: 'change, set',
+      nouns: ['address, url, hostname, host name, local name, dns name, domain'],
+      slots: { name, as: { type: 'word', isRequired: true, after: 'to' } },
+      command: publish,
+    }),
+    commandFrame({
+      method: 'services.logs',
+      commands: ['service logs'],
+      examples: ['follow the logs of {name}'],
+      verbs: 'follow, stream',
+      nouns: ['log, output'],
+      also: 'from, live',
+      slots: { name },
+      command: ({ name }) => ['service', 'logs', name, '--follow'],
     }),
     commandFrame({
       method: 'services.apply',

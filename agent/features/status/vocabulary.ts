@@ -26,7 +26,7 @@ export const vocabulary: Vocabulary = {
       examples: ['who is the leader', 'which (node|one|machine) is the leader', '(who|which nodes) are the voters', 'do we have [a] quorum'],
       nouns: ['leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting, lead, primary, consensus, raft'],
       also: `elected, member, ok, okay, fine, healthy, status, state, enough, pi, lose, afford, intact, up, online, act, acting, role, serving, main, currently, elect, healthy,
-        majority, left, present, holds, runs, lost`,
+        majority, left, present, holds, runs, lost, can fail, may fail, can go down, before, without losing, tolerate`,
       slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: ({ nodes }) => {
@@ -34,7 +34,7 @@ export const vocabulary: Vocabulary = {
         const leader = voters.find((node) => node.leader)?.name;
         const online = voters.filter(({ self, liveness }) => self || liveness === 'up').length;
         return {
-          text: `${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${counted(voters.length, 'voter')}: ${listOf(voters.map(({ name }) => name))}; ${String(online)} online.`,
+          text: `${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${counted(voters.length, 'voter')}: ${listOf(voters.map(({ name }) => name))}; ${String(online)} online, and a quorum needs ${String(Math.floor(voters.length / 2) + 1)}.`,
           rows: voters.map(({ name, self, liveness }) => ({ voter: name, state: self ? 'up' : liveness })),
         };
       },

@@ -12,10 +12,10 @@ const VOLUME: NameType = {
 };
 const volume = { type: VOLUME, isRequired: true } as const;
 const COPIES =
-  'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, protected, unprotected';
+  'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
         without, second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
-        at risk, lose, survive, belong, has`;
+        at risk, lose, survive, belong, has, when, last, was`;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -38,6 +38,11 @@ function overview(all: readonly VolumeView[], { node }: { readonly node?: string
       standbys: copies.map((copy) => copy.node).join(', '),
     })),
   };
+}
+
+function sizeAnswer(volumes: readonly VolumeView[]): Answer {
+  const { text, rows = [] } = overview(volumes, {});
+  return { text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`, rows };
 }
 
 function restored({ service, at, undo }: { readonly service: string; readonly at: number; readonly undo: string | null }): Answer {
@@ -67,10 +72,17 @@ export const vocabulary: Vocabulary = {
       precedes: VOLUME,
       slots: { volume: { type: VOLUME } },
       input: ({ volume }) => ({ volume }),
-      answer: (volumes) => {
-        const { text, rows = [] } = overview(volumes, {});
-        return { text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`, rows };
-      },
+      answer: sizeAnswer,
+    }),
+    frame({
+      method: 'volumes.list',
+      commands: ['volume list'],
+      examples: ['how much disk space does {volume} use'],
+      nouns: ['disk space, much space, much disk, much storage, disk usage'],
+      also: 'take, take up, use, using, used',
+      slots: { volume },
+      input: ({ volume }) => ({ volume }),
+      answer: sizeAnswer,
     }),
     frame({
       method: 'volumes.list',

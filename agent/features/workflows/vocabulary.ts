@@ -11,6 +11,7 @@ import {
   STATE_WORDS,
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
 import { isScheduleName } from './schedule.ts';
 
 const WORKFLOW: NameType = {
@@ -130,10 +131,13 @@ export const vocabulary: Vocabulary = {
           ? latest.id
           : (await api.call('workflows.list', { name })).runs.find((run) => isWithin(run.startedAt, range))?.id;
         if (id === undefined) return { text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` };
-        const { state, steps, startedAt } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
+        const { state, steps, startedAt, endedAt } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
         const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
+        const { runs } = state === 'succeeded' ? { runs: [] } : await api.call('workflows.list', { name });
+        const good = runs.find((run) => run.state === 'succeeded');
+        const success = good === undefined ? '' : ` Its last successful run began on ${momentWords(good.startedAt)}.`;
         return {
-          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}.${failed[0] ?? ''}`,
+          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${success}`,
           rows: steps.map((step) => ({ step: step.name, state: step.state, note: step.note })),
         };
       },
@@ -143,9 +147,9 @@ export const vocabulary: Vocabulary = {
       commands: ['workflow list'],
       examples: ['when is the workflow {name} due', 'when does the {name} [workflow] run next'],
       nouns: [
-        'next, due, schedule, scheduled, trigger, how often, history, will, past runs, previous runs, recent runs, all runs, run history, list runs, how many times',
+        'next, due, schedule, scheduled, trigger, how often, history, will, past runs, previous runs, recent runs, all runs, run history, list runs, =runs, how many times',
       ],
-      also: 'when, run, time, set, start, fire, kick off, go off, past, previous, again, going to, happen, supposed, planned, frequency',
+      also: 'when, run, time, set, start, fire, kick off, go off, past, previous, again, going to, happen, supposed, planned, frequency, last, latest, recent',
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ workflows, runs }, { name }) => {
@@ -227,7 +231,7 @@ export const vocabulary: Vocabulary = {
       commands: ['schedule'],
       examples: ['(list|show [me]) [the|my] schedules', 'what is scheduled'],
       nouns: [
-        `schedule, recurring, planned, cron job, upcoming, coming up, runs automatically, periodic, timer, runs tonight, runs tomorrow, runs at night, runs every, automatic,
+        `schedule, recurring, planned, cron job, upcoming, coming up, runs automatically, periodic, timer, runs tonight, runs tomorrow, runs at night, what runs overnight, runs every, automatic,
         automatically, regularly, crontab, cron entries, will run`,
       ],
       precedes: true,
