@@ -418,4 +418,12 @@ export const provisionFaults = {
     retry: 'never',
     exit: EXIT.badInput,
   },
+  'RN-PROV-090': {
+    title: "the host did not take over a member's name",
+    why: 'The member is online, or closing its identity was refused or not approved in time.',
+    effect: 'The host is a member, under its name with a suffix.',
+    next: 'Check `robonet nodes` and `robonet requests`, then repeat the command with --replace.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
 } as const satisfies Record<string, FaultEntry>;

@@ -9,6 +9,7 @@ import { escrowFolder, EscrowStore } from '#provisioner/escrow/escrow-store.ts';
 import { colonizeHost, type ColonizeOptions, type FleetHost } from '#provisioner/fleet/colonize-host.ts';
 import { inParallel, serialQueue } from '#provisioner/fleet/fleet.ts';
 import { exitOf, outcomeDocument, type HostOutcome } from '#provisioner/fleet/outcome.ts';
+import { createReplacer } from '#provisioner/fleet/replace.ts';
 import { rollingUpgrader } from '#provisioner/fleet/upgrade.ts';
 import { findRootAccess } from '#provisioner/inspect/inspect.ts';
 import { describeStep, describeUndo, shellLines } from '#provisioner/plan/describe.ts';
@@ -42,6 +43,7 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
     podman: invocation.flag('podman'),
     dryRun,
     upgrader: rollingUpgrader(async (question) => invocation.flag('upgrade') || (!dryRun && (await bench.asker.confirm(question))), dryRun),
+    replacer: createReplacer(invocation.flag('replace'), (question) => bench.asker.confirm(question), dryRun),
     report: (host, news) => screen.news(host, news),
     signal: context.signal,
   };

@@ -83,6 +83,11 @@ export const runOptions: readonly OptionSpec[] = [
   { flags: '--undo', text: 'remove the hosts from the mesh and uninstall the agent' },
   { flags: '--force', text: 'with --undo: also remove a voter that cannot leave; its mesh may become read-only' },
   { flags: '--upgrade', text: 'upgrade hosts that run an older agent or another build, one at a time', conflicts: ['undo', 'watch'] },
+  {
+    flags: '--replace',
+    text: "give each host the name of the offline member with its host name, and close that member's identity for good",
+    conflicts: ['undo', 'watch', 'found', 'scan'],
+  },
   dryRunOption,
 ];
 

@@ -39,6 +39,7 @@ export const program: ProgramSpec = {
     ['provision --inventory hosts.yaml --dry-run', 'show what would be done on each host'],
     ['provision --found home kitchen garage', 'create a mesh on the first host and join the second'],
     ['provision --watch --policy known-vendor --user admin --accept-new', 'keep provisioning every new Raspberry Pi that accepts your SSH key'],
+    ['provision pi@attic.local --replace', 'a new board or card takes the place of the dead member attic'],
     ['provision --undo kitchen', 'leave the mesh and remove everything that was installed'],
   ],
   exits: [

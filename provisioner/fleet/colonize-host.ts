@@ -16,6 +16,7 @@ import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 import { asRoot } from '#provisioner/ssh/as-root.ts';
 import type { Session, SshSession } from '#provisioner/ssh/session.ts';
 import type { HostOutcome } from './outcome.ts';
+import type { Replacer } from './replace.ts';
 import { isOutdated, type Upgrader, type UpgradeState } from './upgrade.ts';
 
 /** A host of a run, with the ways to reach it already bound. */
@@ -41,6 +42,8 @@ export interface ColonizeOptions {
   readonly podman?: boolean;
   /** Without it, members keep their agent. */
   readonly upgrader?: Upgrader;
+  /** Without it, a host never takes the name of another member. */
+  readonly replacer?: Replacer;
   readonly dryRun: boolean;
   readonly report: (host: FleetHost, news: HostNews) => void;
   readonly signal: AbortSignal;
@@ -105,7 +108,16 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       confirmedName: null,
       escrowed: null,
     };
+    const replace = async (fingerprint: string | null): Promise<string | undefined> => {
+      if (run.sponsor === null) return undefined;
+      const note = (text: string): void => {
+        run.warnings.push(text);
+        run.report({ kind: 'warning', text });
+      };
+      return await options.replacer?.replace(run.sponsor, { label: host.label, hostname: facts.hostname, fingerprint, note, signal: options.signal });
+    };
     if (verdict.kind === 'member') {
+      const replaced = options.replacer?.isRequested === true && verdict.fingerprint !== null ? await replace(verdict.fingerprint) : undefined;
       const extra = options.podman === true ? ([{ kind: 'install-podman' }] as const) : [];
       if (extra.length > 0 && options.dryRun) return { ...base(), kind: 'planned', steps: extra, warnings: [] };
       if (extra.length > 0) await execute(extra, run);
@@ -114,7 +126,7 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
         keep = true;
         options.onFounder(root, session.address);
       }
-      return { ...base(), kind: 'already-member', fingerprint: verdict.fingerprint, meshName: verdict.meshName, upgrade };
+      return { ...base(), kind: 'already-member', fingerprint: verdict.fingerprint, meshName: verdict.meshName, upgrade, replaced };
     }
     if (image instanceof Fault) throw image;
     if (image === null) throw new Fault('RN-PROV-012', `${host.label}: the processor is ${facts.machine}`);
@@ -126,7 +138,10 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       podman: options.podman,
       way: options.found === null ? { kind: 'join', meshId: meshId ?? '' } : { kind: 'found', name: options.found },
     });
-    if (options.dryRun) return { ...base(), kind: 'planned', steps, warnings: verdict.warnings };
+    if (options.dryRun) {
+      await replace(null);
+      return { ...base(), kind: 'planned', steps, warnings: run.warnings };
+    }
     await execute(steps, run);
     if (run.joined === null) throw new Fault('RN-PROV-025', `${host.label} was not confirmed`);
     if (
@@ -138,10 +153,12 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
       keep = true;
       options.onFounder(root, session.address);
     }
+    const mayReplace = options.replacer?.isRequested === true || run.confirmedName !== facts.hostname;
+    const name = (mayReplace ? await replace(run.joined.fingerprint) : undefined) ?? run.confirmedName ?? host.label;
     return {
       ...base(),
       kind: 'joined',
-      name: run.confirmedName ?? host.label,
+      name,
       fingerprint: run.joined.fingerprint,
       meshName: run.joined.meshName,
       escrow: run.escrowed?.path ?? null,

@@ -14,7 +14,14 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
       readonly escrow: string | null;
       readonly warnings: readonly string[];
     }
-  | { readonly kind: 'already-member'; readonly fingerprint: string | null; readonly meshName: string | null; readonly upgrade: UpgradeState | null }
+  | {
+      readonly kind: 'already-member';
+      readonly fingerprint: string | null;
+      readonly meshName: string | null;
+      readonly upgrade: UpgradeState | null;
+      /** The member whose name it took over in this run. */
+      readonly replaced?: string | undefined;
+    }
   | { readonly kind: 'planned'; readonly steps: readonly Step[]; readonly warnings: readonly string[] }
   | { readonly kind: 'undo-planned'; readonly leaves: string | null; readonly paths: readonly string[] }
   | { readonly kind: 'undone'; readonly departed: boolean; readonly removed: readonly string[]; readonly left: readonly string[] }
@@ -39,7 +46,13 @@ export function outcomeDocument(outcome: HostOutcome): object {
     case 'joined':
       return { ...common, name: outcome.name, fingerprint: outcome.fingerprint, mesh: outcome.meshName, escrow: outcome.escrow, warnings: outcome.warnings };
     case 'already-member':
-      return { ...common, fingerprint: outcome.fingerprint, mesh: outcome.meshName, upgrade: outcome.upgrade };
+      return {
+        ...common,
+        fingerprint: outcome.fingerprint,
+        mesh: outcome.meshName,
+        upgrade: outcome.upgrade,
+        ...(outcome.replaced !== undefined && { replaced: outcome.replaced }),
+      };
     case 'planned':
       return { ...common, steps: outcome.steps.map((step) => ({ kind: step.kind })), warnings: outcome.warnings };
     case 'undo-planned':

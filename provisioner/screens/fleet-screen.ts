@@ -108,7 +108,7 @@ function detailOf(outcome: HostOutcome): string {
     case 'joined':
       return `${outcome.fingerprint}, ${outcome.name} in ${outcome.meshName}${outcome.escrow === null ? '; its next key is on the device' : '; next key in escrow'}`;
     case 'already-member':
-      return `${outcome.fingerprint ?? ''}${outcome.meshName === null ? '' : ` in ${outcome.meshName}`}; ${outcome.upgrade === null ? 'nothing to do' : UPGRADE_TEXTS[outcome.upgrade]}`;
+      return `${outcome.fingerprint ?? ''}${outcome.meshName === null ? '' : ` in ${outcome.meshName}`}; ${memberDetail(outcome)}`;
     case 'planned':
       return `${outcome.steps.length} steps`;
     case 'undo-planned':
@@ -121,6 +121,11 @@ function detailOf(outcome: HostOutcome): string {
     case 'failed':
       return outcome.fault.code;
   }
+}
+
+function memberDetail({ upgrade, replaced }: Extract<HostOutcome, { kind: 'already-member' }>): string {
+  const details = [...(replaced === undefined ? [] : [`replaced ${replaced}`]), ...(upgrade === null ? [] : [UPGRADE_TEXTS[upgrade]])];
+  return details.join('; ') || 'nothing to do';
 }
 
 /** Without a terminal or `--verbose`, only the slow steps are reported. */

@@ -3,7 +3,7 @@
  * locally or over SSH. It must be a voter or a trusted member.
  */
 import * as z from 'zod';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { KnownMember } from '#mesh/driver/operator/protocol.ts';
 import { addressText, parseAddress } from '#mesh/membership/address-policy.ts';
@@ -99,11 +99,15 @@ export class Sponsor {
     return result.exitCode === 0;
   }
 
-  /** How the member with this fingerprint is seen from here; null when it is not listed. */
-  async sees(fingerprint: string): Promise<{ readonly name: string; readonly liveness: string } | null> {
+  async nodes(): Promise<z.infer<typeof nodesSchema>['nodes']> {
     const reply = await this.#listNodes();
     if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} could not list its members: ${reply.message}`);
-    return reply.value.nodes.find((node) => node.fingerprint === fingerprint) ?? null;
+    return reply.value.nodes;
+  }
+
+  /** How the member with this fingerprint is seen from here; null when it is not listed. */
+  async sees(fingerprint: string): Promise<{ readonly name: string; readonly liveness: string } | null> {
+    return (await this.nodes()).find((node) => node.fingerprint === fingerprint) ?? null;
   }
 
   /** The members for an operator's context: this one, and those that it lists. */
@@ -120,6 +124,14 @@ export class Sponsor {
     if (this.#isUnattended) return 'it was adopted by policy';
     const reply = await this.#ask(['node', 'verify', fingerprint], z.object({ type: z.literal('node-verified') }), signal);
     return reply.kind === 'refused' ? reply.message : null;
+  }
+
+  /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
+  async close(aid: string, successor: string, signal: AbortSignal): Promise<string | null> {
+    const reply = await this.#ask(['node', 'close', aid, '--replaced-by', successor], z.object({ type: z.literal('closed-node') }), signal).catch(
+      (error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)),
+    );
+    return reply === null ? 'it may still wait for approval' : reply.kind === 'refused' ? reply.message : null;
   }
 
   /** Remove a member whose host is gone or was refused at the last moment. */

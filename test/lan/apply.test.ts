@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { waitFor } from './lab/wait-for.ts';
 import { tinyImage } from './stage/container-image.ts';
+import { nodesOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { found, waitForMembers } from './stage/mesh.ts';
 import { laptopPrograms } from './stage/programs.ts';
@@ -37,9 +38,9 @@ rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/srv/apt ./' >/etc
 const sh = async (host, script, stdin?) =>
   (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`], { timeoutMs: 240_000, stdin })).trim();
 const apply = (options = '--yes') => sh('laptop', `robonet apply mesh.yaml ${options} 2>&1`);
-const provision = async (host) => {
+const provision = async (host, options = '') => {
   await sh(host, `${REPOSITORY}; hostname attic`);
-  await sh('laptop', `provision admin@${lan.host(host).address} --accept-new --yes`);
+  return sh('laptop', `provision admin@${lan.host(host).address} --accept-new --yes ${options} 2>&1`);
 };
 
 async function expectEverythingOn(host) {
@@ -80,14 +81,12 @@ test('a changed file is put back, and a package that does not exist fails', asyn
 
 test('a replacement with the old name gets everything from the same file', async () => {
   await lan.host('old').powerCut();
-  await provision('new');
-  const advice = async () => {
-    const output = await sh('laptop', 'robonet apply mesh.yaml --dry-run 2>&1 || true');
-    expect(output).toContain('--replaced-by');
-    return /robonet node close attic --replaced-by [\w-]+/.exec(output)[0];
-  };
-  await sh('laptop', (await waitFor('apply names the replacement', { withinMs: 60_000, everyMs: 1_000 }, advice)).value);
+  const isDown = async () => (await nodesOf(lan.host('laptop'))).some(({ liveness }) => liveness === 'down');
+  await waitFor('the old node is down', { withinMs: 90_000, everyMs: 1_000 }, isDown);
+  expect(await provision('new', '--replace --dry-run')).toContain('it would replace attic');
+  expect(await provision('new', '--replace')).toMatch(/it replaced attic[^]*, attic in homelab/);
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic']);
+  expect(await provision('new', '--replace')).toContain('nothing to do');
   await apply();
   await expectEverythingOn('new');
   await expectNobodyQuarantined(lan);

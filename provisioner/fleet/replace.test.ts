@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { createReplacer } from './replace.ts';
+
+async function run({ flag = false, agrees = false, dryRun = false, liveness = 'down', hostname = 'Attic.lan', name = 'Attic-bbbb', refusal = null }) {
+  const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up' };
+  const nodes = [{ name: 'attic', fingerprint: 'AAAA', aid: 'old', liveness }, ...(dryRun ? [] : [own])];
+  const [closed, notes] = [[], []];
+  const sponsor = {
+    nodes: () => Promise.resolve(nodes),
+    sees: () => Promise.resolve({ ...own, name: 'attic' }),
+    close: (...both) => Promise.resolve(refusal ?? (closed.push(both.slice(0, 2)), null)),
+  };
+  const host = { label: 'pi', hostname, fingerprint: dryRun ? null : 'BBBB', note: (text) => notes.push(text) };
+  const result = await createReplacer(flag, () => Promise.resolve(agrees), dryRun).replace(sponsor, host);
+  return { result, closed, note: notes.join() };
+}
+
+test.each([{ flag: true }, { agrees: true }])('with %o, a host takes the name of an offline member', async (options) => {
+  expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']] });
+});
+
+test.each([
+  [{}, 'robonet node close attic --replaced-by Attic-bbbb'],
+  [{ agrees: true, liveness: 'up' }, /^$/],
+  [{ flag: true, dryRun: true }, 'would replace attic (AAAA)'],
+  [{ flag: true, hostname: 'attic-2', name: 'attic-2' }, 'replaces no member'],
+  [{ flag: true, name: 'shed' }, 'replaces no member'],
+])('with %o, no identity is closed', async (options, note) => {
+  expect(await run(options)).toEqual({ result: undefined, closed: [], note: expect.stringMatching(note instanceof RegExp ? note : RegExp.escape(note)) });
+});
+
+test('a replacement that was asked for and did not happen is an error', async () => {
+  await expect(run({ flag: true, liveness: 'suspect' })).rejects.toThrow('attic, which is online');
+  await expect(run({ agrees: true, refusal: 'no quorum' })).rejects.toThrow('was not confirmed: no quorum');
+});
