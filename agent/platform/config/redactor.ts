@@ -5,7 +5,11 @@ import type { Log } from '#core/log/log.ts';
 const LINE_CHARACTERS_MIN = 8;
 const FIELD_CHARACTERS_MIN = 6;
 
-/** A secret with many values, such as an app's, also holds paths and words like `true`, which must stay readable. */
+const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|webhook|dsn/i;
+/** Words and numbers with separators, as in a time zone, a size, a host name or a URL without credentials; or a path. */
+const SETTING = /^(?:(?:[A-Z]?[a-z]+|[A-Z]+|v?\d{1,5}[KMGkmg]?[Bb]?)(?:[ ,./:@_-]+|$))+$|^\.?\/[\w./ -]*$/;
+
+/** A secret with many values, such as an app's, also holds settings like `production`, which must stay readable. Anything else is private. */
 function privateFieldsOf(secret: string): readonly string[] {
   let fields: object;
   try {
@@ -16,7 +20,7 @@ function privateFieldsOf(secret: string): readonly string[] {
   return Object.entries(fields).flatMap(([name, value]: [string, unknown]) => {
     if (typeof value !== 'string') return [];
     const isRandom = /^(?=.*\d)(?=.*[a-z])[\w+=-][\w+/=-]{15,}$/i.test(value);
-    const text = isRandom || /pass|pwd|secret|token|key|salt|credential|webhook|dsn/i.test(name) ? value : '';
+    const text = isRandom || PRIVATE_NAME.test(name) || !SETTING.test(value) ? value : '';
     const inUrl = /:\/\/[^/:@]*:([^/@]+)@/.exec(value)?.[1] ?? '';
     return [text, text.trim(), inUrl].filter(({ length }) => length >= FIELD_CHARACTERS_MIN);
   });
