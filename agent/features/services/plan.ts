@@ -111,7 +111,11 @@ class Step {
       !stable.some(({ earlyFailures = 0 }) => earlyFailures === 0) && own.some((replica) => replica.condition === 'looping' || isRelapsing(replica));
     if (!this.#isProvisional || !(hasPassed || hasFailed)) return;
     this.#isProvisional = false;
-    if (!hasPassed) this.#proven = this.#proven.slice(1);
+    const [version, ...earlier] = this.#proven;
+    if (hasPassed || version === undefined) return;
+    this.#proven = earlier;
+    // It was healthy on these nodes, so it would look healthy on others for as long.
+    if (this.#fallback(version) !== undefined) this.#failed = withFirst(version, this.#failed);
   }
 
   /** An unproven version that keeps failing after minutes is not tried on other nodes, where it would look healthy again for as long. */

@@ -23,8 +23,8 @@ test.each([1, 2, 3, 4].flatMap((count) => [true, false].flatMap((writesData) => 
     };
     const before = runFor(50).replicas;
     cluster.behaviours.set((cluster.version = 'v1'), behaviour);
-    expect(runFor(behaviour === 'crashes-late' ? 300 : 600)).toMatchObject({
-      replicas: writesData ? before : before.map(() => ({ version: 'v0' })),
+    expect(runFor(behaviour === 'crashes-late' ? 60 : 600)).toMatchObject({
+      replicas: before,
       proven: ['v0'],
       failed: ['v1'],
     });
