@@ -54,6 +54,7 @@ test('an image runs, survives a reload and a restart of the agent, and stays up 
   expect(await sh('! robonet service update web --image 127.0.0.1:5000/tiny:other 2>&1')).toContain('architecture s390x');
   await sh('busybox httpd -p 8090', 'a');
   expect(await sh('! robonet service update web --port 8090:8080 2>&1')).toContain('another program listens on port 8090');
+  expect(await sh('robonet app list web')).toMatch(/^(?![^]*8090:8080)[^]*the earlier version still runs/);
   await sh('robonet service update web --rollback');
   expect(await sh(pid, 'a')).toBe(before);
   await sh(`kill -9 ${before}`, 'a');

@@ -23,7 +23,11 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   if (apps.length === 0) output.note('No apps. Run `robonet app up` in a folder with a Compose file.');
   else output.line(...renderTable(COLUMNS, apps.flatMap(rowsOf), output.palette.dim));
   for (const app of apps) {
-    const notes = [...app.replicas.map(({ node, detail }) => detail && `on ${node}, ${detail}`), app.unplaced, app.stalled];
+    const ofReplicas = app.replicas.flatMap(({ node, detail, runningVersion }) => [
+      detail && `on ${node}, ${detail}`,
+      runningVersion && `on ${node}, the earlier version still runs`,
+    ]);
+    const notes = [...ofReplicas, app.unplaced, app.stalled];
     for (const note of notes) if (note) output.line(printable(`${app.name}: ${note}`));
   }
   return invocation.flag('check') && apps.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
@@ -31,7 +35,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
 
 function rowsOf({ name, state, spec, previous, version, replicas }: ServiceView): string[][] {
   return (replicas.length > 0 ? replicas : [undefined]).flatMap((replica) => {
-    const running = replica === undefined || replica.version === version ? spec : (previous ?? spec);
+    const running = replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
     return Object.entries(running.containers ?? {}).map(([container, { image, ports = [] }]) => {
       const status = replica?.containers?.find((each) => each.name === container)?.state ?? replica?.state ?? 'pending';
       return [name, state, replica?.node ?? '-', container, status, image, ports.map(portText).join(', ') || '-'].map(printable);

@@ -60,6 +60,7 @@ export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;
 
 const replicaStatus = z.object({
   version: z.string(),
+  runningVersion: z.string().optional().describe('the earlier version, while it still runs because `version` has not started'),
   state: z.enum(['starting', 'healthy', 'failing', 'stopping', 'unreachable']),
   restarts: z.int(),
   detail: z.string().nullable().describe('why it is not healthy'),

@@ -27,7 +27,7 @@ export class Replica {
   readonly #host: Host;
   #isWanted = true;
   #health: Health;
-  #containers: ProcessState['containers'];
+  #running: ProcessState | undefined;
   /** The values that the running process got, for its health command. */
   #secrets: Record<string, string> | undefined;
   #usage: { readonly at: number; readonly cpuSeconds: number; readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'> } | undefined;
@@ -40,11 +40,14 @@ export class Replica {
   }
 
   get status(): ReplicaStatus {
+    const { version } = this.assignment;
+    const { version: runningVersion = version, containers } = this.#running ?? {};
     return {
-      version: this.assignment.version,
+      version,
+      ...(runningVersion !== version && { runningVersion }),
       ...this.#health.status,
       ...this.#usage?.figures,
-      ...(this.#containers && { containers: this.#containers }),
+      ...(containers && { containers }),
       ...(this.#isWanted ? {} : { state: 'stopping' }),
     };
   }
@@ -74,7 +77,7 @@ export class Replica {
     const { name, version, spec } = assignment;
     const running = await supervisor.inspect(name);
     this.#measure(running?.usage);
-    this.#containers = running?.containers;
+    this.#running = running;
     if (running?.version === version) {
       const failure =
         running.pid === 0
@@ -89,6 +92,7 @@ export class Replica {
     await supervisor.prepare(assignment);
     if (health !== this.#health) return 0;
     if (running !== undefined) await supervisor.stop(name);
+    this.#running = undefined;
     const volumes = await this.#host.attachVolumes(assignment);
     if (health !== this.#health) return 0;
     if (typeof volumes === 'string') {
