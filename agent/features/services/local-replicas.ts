@@ -1,5 +1,4 @@
 /** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
-import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/secrets/contract.ts';
@@ -122,15 +121,12 @@ export class LocalReplicas {
   }
 
   #save(mesh: string | null, revision: number): void {
-    const { directory, health } = this.#parts.platform;
+    const { health } = this.#parts.platform;
     const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
     if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
     void health.loop("saving the list of this node's services").run(() => {
       if (next.assignments.length > 0) this.#file.writeJson(next);
-      else {
-        this.#file.remove();
-        rmSync(directory, { recursive: true, force: true });
-      }
+      else this.#file.remove();
       this.#saved = next;
     });
   }

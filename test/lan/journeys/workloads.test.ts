@@ -97,7 +97,7 @@ test('a single replica moves when its node loses power, and stops on request', a
   // Without systemd, nothing starts the agent at boot.
   if (node === 'box') await sh('robonet agent start', node);
   await waitForMembers(lan.host('laptop'), ['laptop', ...NODES]);
-  await eventually('test ! -e /var/lib/robonet/features/services', node);
+  await eventually('test ! -e /var/lib/robonet/features/services/replicas.json', node);
 });
 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
