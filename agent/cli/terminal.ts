@@ -5,9 +5,9 @@ import type { TerminalInput, TerminalOutput, TerminalSize } from '#agent/platfor
 
 type Open = (size: TerminalSize, body: AsyncIterable<Uint8Array>) => AsyncIterable<TerminalOutput>;
 
-/** Resolves with the remote exit code. The terminal turns raw with the first output, so Ctrl-C works until then. */
-export async function attachTerminal(open: Open): Promise<number> {
-  const { stdin, stdout } = process;
+/** Resolves with the remote exit code. The terminal turns raw with the first output, so Ctrl-C works until then; never if `isPiped`. */
+export async function attachTerminal(open: Open, isPiped = false): Promise<number> {
+  const { stdin, stdout, stderr } = process;
   const size = (): TerminalSize => ({ rows: stdout.rows || 24, columns: stdout.columns || 80 });
   const body = new PassThrough();
   const send = (input: TerminalInput): boolean => body.write(`${JSON.stringify(input)}\n`);
@@ -19,8 +19,9 @@ export async function attachTerminal(open: Open): Promise<number> {
   try {
     for await (const item of open(size(), body)) {
       if ('code' in item) return item.code;
-      if (stdin.isTTY && !stdin.isRaw) stdin.setRawMode(true);
-      if (!stdout.write(Buffer.from(item.data, 'base64'))) await once(stdout, 'drain');
+      if (!isPiped && stdin.isTTY && !stdin.isRaw) stdin.setRawMode(true);
+      const target = item.isError === true ? stderr : stdout;
+      if (!target.write(Buffer.from(item.data, 'base64'))) await once(target, 'drain');
     }
     return 255;
   } finally {

@@ -125,6 +125,11 @@ export class Authority {
     return { role: operator.role === 'admin' && !isVerified ? 'user' : operator.role, ended: null, isVerified };
   }
 
+  /** Whether it is an operator whose key has been revoked since the request began. */
+  isRevoked({ key }: Principal): boolean {
+    return key !== undefined && this.#node.credentials.operator(key) === undefined;
+  }
+
   /** Whether it is an operator who has the role admin, and may use it here. The user of a node's socket is not. */
   isAdmin({ key, role }: Principal): boolean {
     return (role === 'admin' || role === 'local') && key !== undefined && this.#node.credentials.operator(key)?.role === 'admin';

@@ -5,10 +5,13 @@ import type { ApiMethodSpec } from './contract.ts';
 /** A report names at most this many changes, and as many that were skipped. The counts are complete. */
 const LISTED_MAX = 20;
 
+export const includeUnverified = z.boolean().optional().describe('also revert objects that name an operator whose signature this node has not seen');
+
 const input = z.strictObject({
   node: z.string().describe("the node's identity"),
   since: z.number().describe('milliseconds since 1970'),
   dryRun: z.boolean().default(false),
+  includeUnverified,
 });
 
 export const revertReportSchema = z.strictObject({

@@ -61,6 +61,7 @@ test('HTTPS, DNS and a name for the S3 endpoint', async () => {
 test('a shell, a forwarded port and a journal', async () => {
   expect(await sh(`echo 'tty; stty size; id -un; exit 7' | robonet shell b || echo code $?`)).toMatch(/\/dev\/pts\/\d+\s+24 80\s+robonet-task[^]*code 7/);
   expect(await sh(`robonet shell b --user root --yes -- sh -c 'echo "it'\\''s $(id -un) in $PWD"'`)).toBe("it's root in /root");
+  expect(await sh('head -c 300000 /dev/urandom > /tmp/bytes; robonet shell b -- cat < /tmp/bytes | cmp - /tmp/bytes && echo same')).toBe('same');
   expect(await sh('robonet timeline')).toContain('a shell as root was opened by');
   const forwarded = 'timeout 30 robonet forward web 7000:8080 >/dev/null & curl -fsS --retry 10 --retry-connrefused --retry-delay 1 localhost:7000; kill $!';
   expect(await sh(forwarded)).toBe('one');

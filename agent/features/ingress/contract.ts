@@ -1,6 +1,7 @@
 /** What the ingress feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import type { OccupiedPort, Publication } from './publication.ts';
@@ -40,6 +41,7 @@ export const contract = {
       input: z.strictObject({ name: publishedName, dryRun }),
       output: z.null(),
     },
+    'ingress.dependants': dependantsMethod,
     'ingress.certificate': {
       summary: "The last certificate of a name's chain, as PEM; null without HTTPS.",
       role: 'viewer',

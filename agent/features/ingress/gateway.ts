@@ -12,7 +12,7 @@ import { HttpProxy } from './http-proxy.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Listener, Listeners } from './listeners.ts';
 import { MulticastNames } from './multicast-names.ts';
-import { type Lan, Networks } from './networks.ts';
+import { isReserved, type Lan, Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
 import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from './publication.ts';
@@ -219,7 +219,9 @@ export class Gateway {
   addressObstacle(address: string): string | undefined {
     if (this.networks.addresses.some((own) => own.address === address)) return `${address} is its own address`;
     if (this.#platform.members.self().capabilities?.sleeps === true) return 'it sleeps';
-    return this.networks.lans.some((lan) => lan.contains(address)) ? undefined : `${address} is on none of its networks`;
+    const lan = this.networks.lans.find((each) => each.contains(address));
+    if (lan === undefined) return `${address} is on none of its networks`;
+    return isReserved(address, lan.cidr) ? `${address} is the network or broadcast address of its LAN` : undefined;
   }
 
   /** Moving an address ends its connections, so the holder keeps it unless it drains or another node has the only healthy replica. */

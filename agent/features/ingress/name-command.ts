@@ -57,7 +57,7 @@ export async function showCertificate(invocation: Invocation, context: VerbConte
     const { cert, key } = (await import('#agent/platform/http/certificate.ts')).constrainedAuthority(view.hosts);
     const { request } = await client.call('secrets.set', { name: secret, envelope: seal(secret, cert + key, readers) });
     await approved(client, { request, value: null }, context);
-    output.note(`https://${name}.local is on. Add this certificate to the trusted ones of each client.`);
+    output.note(`https://${name}.local will be on within seconds. Add this certificate to the trusted ones of each client.`);
     certificate = cert;
   }
   output.document('name-certificate', { name, certificate });

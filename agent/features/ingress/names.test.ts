@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 import { answerQuery } from './dns.ts';
+import { isReserved } from './networks.ts';
 import { Responder, TICK_MS } from './responder.ts';
 
 const NAME = 'web.local';
@@ -79,4 +80,8 @@ test("the mesh's certificate vouches only for its own names", async () => {
   expect(new X509Certificate(cert).ca).toBe(true);
   expect(await verdict(NAME)).toBe('trusted');
   expect(await verdict('printer.local')).toContain('permitted subtree violation');
+});
+
+test('the first and last address of a network cannot float', () => {
+  expect(['10.0.0.0', '10.0.0.1', '10.0.0.255', '10.0.1.255'].map((address) => isReserved(address, '10.0.0.7/23'))).toEqual([true, false, false, true]);
 });

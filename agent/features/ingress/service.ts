@@ -1,4 +1,5 @@
 /** The ingress feature inside the running agent. */
+import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -39,6 +40,14 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
     },
     api: {
       'ingress.list': () => listNames(directory, gateway),
+      'ingress.dependants': (holder) =>
+        directory.added.local
+          .list('')
+          .entries.filter(({ value }) => dependsOn(value.author, holder))
+          .map(({ key, value }) => {
+            const nodes = value.on.map((node) => ` --on ${gateway.networks.nameOf(node)}`).join('');
+            return { what: `name ${key}`, ends: true, next: `robonet name add ${key} --port ${String(value.port)}${nodes}` };
+          }),
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);

@@ -167,12 +167,12 @@ export function start(platform: Platform): Service<'objects'> {
         const text = reason ?? `keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`;
         return { request: (await requestRetention(platform, folder, keepMs, text)).request };
       },
-      'objects.revert-node': async ({ node: suspect, since, dryRun }, { principal }) => {
+      'objects.revert-node': async ({ node: suspect, since, dryRun, includeUnverified }, { principal }) => {
         const node = await lifecycle.open();
         if (node === undefined) return revertReport('objects', [], []);
         await node.replicator.copyAll();
         if (!dryRun && suspect !== node.env.self && members.online().some(({ aid }) => aid === suspect)) await node.replicator.pullRestricted(suspect);
-        const plan = await planRevert(node, suspect, since);
+        const plan = await planRevert(node, suspect, since, includeUnverified);
         const { reversals, skips } = dryRun ? plan : await revert(node.writer, plan, authorOf(principal));
         const changes = reversals.map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
         return revertReport('objects', changes, skips);

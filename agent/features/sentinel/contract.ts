@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
-import { revertReportSchema } from '#agent/platform/revert.ts';
+import { includeUnverified, revertReportSchema } from '#agent/platform/revert.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { activityEntrySchema, findingSchema, historySchema, modeSchema, stageSchema, summarySchema } from './model.ts';
 
@@ -64,7 +64,13 @@ export const contract = {
       summary: "Revert a node's changes to objects, services, workflows, alert rules and kv, from `sinceMs` before `until` (default: now) on.",
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ node: nodeReference, sinceMs: z.number().positive(), until: z.number().optional(), dryRun: z.boolean().default(false) }),
+      input: z.strictObject({
+        node: nodeReference,
+        sinceMs: z.number().positive(),
+        until: z.number().optional(),
+        dryRun: z.boolean().default(false),
+        includeUnverified,
+      }),
       output: undoSchema,
     },
     'sentinel.dependants': dependantsMethod,

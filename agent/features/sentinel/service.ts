@@ -58,11 +58,11 @@ export function start(platform: Platform): Service<'sentinel'> {
         const view = peerView(observer, peerOf(node));
         return { ...view, ...(await gatherActivity(platform, view, signal)) };
       },
-      'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun }, { principal, signal }) => {
+      'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun, includeUnverified }, { principal, signal }) => {
         includeNewMembers();
         const { aid, name } = memberOrRemoved(node);
         const revert = (isDryRun: boolean): ReturnType<typeof revertEverywhere> =>
-          revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun }, signal);
+          revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun, includeUnverified }, signal);
         if (!dryRun && principal.proof === undefined && observer.mesh?.self.isConsole !== true) refuseMassRevert((await revert(true)).reports);
         const linkedMs = Math.max(0, ...observer.peers.map(({ sample: { linkAgeMs } }) => linkAgeMs ?? 0));
         return { aid, name, until, connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null, ...(await revert(dryRun)) };

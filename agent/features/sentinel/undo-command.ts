@@ -18,7 +18,8 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     });
   const client = clientFor(invocation);
   const options = { signal, timeoutMs: 0 };
-  const preview = await client.call('sentinel.undo', { node, sinceMs, dryRun: true }, options);
+  const scope = { sinceMs, ...(invocation.flag('unverified') && { includeUnverified: true }) };
+  const preview = await client.call('sentinel.undo', { node, ...scope, dryRun: true }, options);
   const would = preview.reports.flatMap(({ what, reverted, changes }) => [
     ...changes.map(({ name, action }) => `${action}: ${name}${name === what ? '' : ` (${what})`}`),
     ...(reverted > changes.length ? [`revert ${reverted - changes.length} more ${what}`] : []),
@@ -37,7 +38,7 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     output.line(printable(`Changes by ${span}:`), ...would.map((line) => printable(`  ${line}`)));
     if (!invocation.flag('yes')) await confirm(signal);
     output.note('Reverting.');
-    result = await client.call('sentinel.undo', { node: preview.aid, sinceMs, until: preview.until, dryRun: false }, options);
+    result = await client.call('sentinel.undo', { node: preview.aid, ...scope, until: preview.until, dryRun: false }, options);
   }
   output.document('sentinel-undone', result);
   const counts = result.reports.filter(({ reverted }) => reverted > 0).map(({ what, reverted }) => `${what}: ${reverted}`);

@@ -10,6 +10,7 @@ interface Request {
   readonly node: string;
   readonly since: number;
   readonly dryRun: boolean;
+  readonly includeUnverified: boolean | undefined;
 }
 
 /** To the other nodes a revert is a change like any other, so without a key they would quarantine this node half-way. */

@@ -22,6 +22,7 @@ const shell = {
         .regex(/^[^\0]*$/),
     )
     .max(64),
+  isPiped: z.boolean().optional().describe('run the command without a terminal, so that bytes pass unchanged'),
   token: z.hex().max(64).optional().describe('the one whose digest `terminal.grant-shell` approved'),
 };
 

@@ -38,15 +38,21 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
     const closed = new AbortController();
     socket.on('error', () => socket.destroy()).once('close', () => closed.abort());
     const options = { signal: closed.signal, body: socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array> };
-    signal.addEventListener('abort', () => socket.destroy(), { signal: closed.signal });
-    try {
-      await pipeline(client.stream('terminal.forward', { node: await nodeNow(), port }, options), socket);
-    } catch (error) {
-      // Any other error is the local client's hang-up.
-      if (isFault(error) && error.code !== 'RN-CLI-003') output.complain(printable(error.message));
-    } finally {
-      socket.destroy();
-    }
+    // After an orderly close, the client would take a partial response for a complete one.
+    const reset = (): void => void (socket.destroyed || socket.resetAndDestroy());
+    const response = async function* (): AsyncGenerator<Uint8Array> {
+      try {
+        yield* client.stream('terminal.forward', { node: await nodeNow(), port }, options);
+      } catch (error) {
+        reset();
+        // Any other error is the local client's hang-up.
+        if (isFault(error) && error.code !== 'RN-CLI-003') output.complain(printable(error.message));
+        throw error;
+      }
+    };
+    signal.addEventListener('abort', reset, { signal: closed.signal });
+    await pipeline(response(), socket).catch(() => undefined); // `response` has reported it
+    socket.destroy();
   };
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => void carry(socket));
   await once(server.listen(wanted, '127.0.0.1'), 'listening').catch((error: unknown) => {

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal } from '#agent/platform/principal.ts';
 import { findAccount } from '#agent/platform/sandbox/accounts.ts';
-import { driveTerminal, inTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
+import { drivePipes, driveTerminal, inTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY, HOUR, SECOND } from '#core/time/time.ts';
 import { probePort } from '#mesh/transport/probe.ts';
@@ -69,16 +69,17 @@ export function start(platform: Platform): Service<'terminal'> {
       },
     },
     streams: {
-      async *'terminal.shell'({ command, term, token, ...size }, { from, principal, signal, upload }) {
+      async *'terminal.shell'({ command, term, token, isPiped = false, ...size }, { from, principal, signal, upload }) {
         admit('shells', SHELLS_MAX);
         const user = token === undefined ? undefined : redeem(token, from);
         const what = `a shell ${user === undefined ? 'in the sandbox' : `as ${user}`}`;
+        const login = ['/bin/sh', '-c', LOGIN, 'sh', ...command];
         const execution = (await workloads.launcher())({
           kind: 'task',
           name: `shell of ${principal.name}`,
           principal,
           id: randomBytes(16).toString('hex'),
-          command: inTerminal(['/bin/sh', '-c', LOGIN, 'sh', ...command], size),
+          command: isPiped ? login : inTerminal(login, size),
           environment: { TERM: term, LANG: 'C.UTF-8' },
           timeoutMs: SHELL_MS_MAX,
           memoryBytes: null,
@@ -89,7 +90,7 @@ export function start(platform: Platform): Service<'terminal'> {
         authority.record(principal, { code: 'SHELL_OPENED', text: `${what} was opened`, data });
         open.shells += 1;
         try {
-          yield* driveTerminal(execution, upload, signal);
+          yield* (isPiped ? drivePipes : driveTerminal)(execution, upload, signal);
         } finally {
           open.shells -= 1;
           authority.record(principal, { code: 'SHELL_CLOSED', severity: 'info', text: `${what} was closed`, data });

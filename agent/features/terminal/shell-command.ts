@@ -23,5 +23,6 @@ export async function openShell(invocation: Invocation, context: VerbContext): P
     if ((await runOperation(invocation, context, { name: 'terminal.grant-shell', input, nodes: [node], what })) === null) return undefined;
   } else if (invocation.flag('dryRun')) return sayWould(context, printable(`open a shell in the sandbox on ${name}`));
   const term = invocation.env['TERM'] ?? 'xterm';
-  return attachTerminal((size, body) => client.stream('terminal.open', { node, command, term, token, ...size }, { signal, body }));
+  const isPiped = command.length > 0 && !(process.stdin.isTTY && process.stdout.isTTY);
+  return attachTerminal((size, body) => client.stream('terminal.open', { node, command, term, token, isPiped, ...size }, { signal, body }), isPiped);
 }

@@ -1,5 +1,6 @@
 /** Runs a command in a pseudo-terminal. `script` of util-linux owns it, inside the command's own confinement. */
 import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
 import * as z from 'zod';
 import type { Execution } from '../sandbox/execution.ts';
 
@@ -10,7 +11,7 @@ export type TerminalSize = z.infer<typeof terminalSize>;
 /** `data` is base64. */
 export const terminalInput = z.union([z.object({ data: z.base64() }), terminalSize]);
 export type TerminalInput = z.infer<typeof terminalInput>;
-export const terminalOutput = z.union([z.object({ data: z.string() }), z.object({ code: z.int() })]);
+export const terminalOutput = z.union([z.object({ data: z.string(), isError: z.boolean().optional() }), z.object({ code: z.int() })]);
 export type TerminalOutput = z.infer<typeof terminalOutput>;
 
 /** Only a process in the same confinement may resize the terminal, so keys and sizes share standard input, as lines. */
@@ -57,6 +58,38 @@ export async function* driveTerminal(execution: Execution, input: AsyncIterable<
   } finally {
     signal.removeEventListener('abort', stop);
     stop();
+  }
+}
+
+/** Like `driveTerminal` for a command without a terminal: bytes pass unchanged, and standard error stays apart. */
+export async function* drivePipes(execution: Execution, input: AsyncIterable<TerminalInput>, signal: AbortSignal): AsyncGenerator<TerminalOutput> {
+  const { stdin, stdout, stderr, exited } = execution;
+  const stop = (): void => execution.stop();
+  const feed = async (): Promise<void> => {
+    for await (const each of input)
+      if ('data' in each && stdin?.writable === true) await new Promise((resolve) => stdin.write(Buffer.from(each.data, 'base64'), resolve));
+    stdin?.end();
+  };
+  const output = new PassThrough({ objectMode: true });
+  const copy = async (source: AsyncIterable<Buffer>, isError: boolean): Promise<void> => {
+    for await (const bytes of source) if (!output.write({ data: bytes.toString('base64'), isError })) await once(output, 'drain');
+  };
+  // A command may exit without reading all of its input.
+  stdin?.on('error', () => undefined);
+  signal.addEventListener('abort', stop);
+  feed().catch(stop);
+  Promise.all([copy(stdout, false), copy(stderr, true)]).then(
+    () => output.end(),
+    (error: unknown) => output.destroy(error as Error),
+  );
+  try {
+    if (signal.aborted) return;
+    yield* output as AsyncIterable<TerminalOutput>;
+    yield { code: (await exited) ?? 255 };
+  } finally {
+    signal.removeEventListener('abort', stop);
+    stop();
+    for (const stream of [stdout, stderr]) stream.destroy();
   }
 }
 

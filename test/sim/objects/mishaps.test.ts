@@ -193,6 +193,23 @@ test("a revert undoes one node's overwrites, deletions, purges and new names, wh
   expect((await plan()).reversals).toEqual([]);
 });
 
+test("a revert keeps an operator's versions whose signature has not arrived, and accepts a late one", async () => {
+  const [a, b] = await mesh(true, true);
+  const author = { name: 'kim', operator: 'kim' };
+  const late = await put(b, 'late', 'good', { author });
+  for (const name of ['kept', 'overwritten']) await put(b, name, 'good', { author });
+  const purged = await put(b, 'purged', 'good', { author });
+  await put(b, 'overwritten', 'bad');
+  await world.finish(b.node.unlocked.writer.purge([purged.id]));
+  const { log, database } = a.node.unlocked;
+  await world.finish(database.commit(() => log.apply(log.read(late.id), { kind: 'push', from: b.id, operator: 'kim' })));
+  const plan = (includeUnverified) => world.finish(planRevert(a.node.unlocked, b.id, 0, includeUnverified));
+  expect((await plan(true)).reversals).toEqual([{ name: 'kept' }, { name: 'overwritten' }]);
+  const { skips } = await world.finish(revert(a.node.unlocked.writer, await plan(false), { name: 'admin' }));
+  expect(skips).toEqual([{ name: 'kept', reason: expect.stringContaining('kim') }]);
+  for (const name of ['late', 'kept', 'overwritten', 'purged']) expect(await read(a, name)).toBe('good');
+});
+
 test('the journal reader reports any damage, and returns every frame that it did not touch', () => {
   const rng = createRng('journal');
   const below = (bound) => Math.floor(rng.next() * bound);

@@ -162,6 +162,13 @@ export class Catalog {
     );
   }
 
+  /** Notes a signature that arrived after its version. */
+  confirmOperator(seq: number, origin: string, operator: string): void {
+    const entry = this.bySeq(seq);
+    if (entry?.origin === origin && entry.statedOperator === operator && entry.operator === undefined)
+      this.#database.run("UPDATE versions SET summary = json_set(summary, '$.operator', ?) WHERE seq = ?", operator, seq);
+  }
+
   /** Returns the version that it replaces as the latest, as that was before. */
   add(seq: number, { content: _content, ...version }: Version, receipt: Receipt, now: number): Entry | undefined {
     const latest = this.latest(version.name);

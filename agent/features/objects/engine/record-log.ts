@@ -119,7 +119,11 @@ export class RecordLog {
   apply(record: SealedRecord, source: Source, opened?: Version): 'added' | 'known' | 'unreadable' {
     const known = this.#database.get<Row>('SELECT * FROM records WHERE id = ?', record.id);
     if (record.purged) return this.#applyTombstone(record, source, known);
-    if (known !== undefined) return 'known';
+    if (known !== undefined) {
+      // A pull, which carries no signature, can overtake the push.
+      if (source.operator !== undefined) this.#catalog.confirmOperator(known.seq, writerOf(source.from), source.operator);
+      return 'known';
+    }
     const version = opened ?? this.keys?.openRecord(record);
     if (this.keys !== undefined && version === undefined) return 'unreadable';
     const seq = this.#append(record);

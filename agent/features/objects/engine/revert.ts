@@ -21,11 +21,13 @@ export interface RevertPlan {
   readonly skips: { readonly name: string; readonly reason: string }[];
 }
 
-export async function planRevert({ env, catalog, trash }: Context, node: string, since: number): Promise<RevertPlan> {
+/** An operator's signature comes only with a push, so a version that names an operator without one stays unless `includeUnverified` is set. */
+export async function planRevert({ env, catalog, trash }: Context, node: string, since: number, includeUnverified = false): Promise<RevertPlan> {
   const suspect = writerOf(node);
   const isOwnRevert = ({ via, origin }: Entry): boolean => via === 'undo' && origin === writerOf(env.self);
-  const isWritten = (entry: Entry): boolean =>
+  const isUnsigned = (entry: Entry): boolean =>
     (entry.origin ?? entry.writer) === suspect && (entry.receivedAt ?? entry.time) >= since && entry.operator === undefined && !isOwnRevert(entry);
+  const isWritten = (entry: Entry): boolean => isUnsigned(entry) && (includeUnverified || entry.statedOperator === undefined);
   // A tombstone without a purge may be a forged expiry, so those versions can be restored too.
   const isPurged = ({ purge, purgeOperator }: TrashEntry): boolean => purge?.node === suspect && purge.at >= since && purgeOperator === undefined;
   const names = new Set<string>();
@@ -35,7 +37,7 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
       await new Promise<void>((resolve) => env.after(0, resolve));
     }
   };
-  await scan((seq) => catalog.since(seq, ENTRIES_PER_STEP), isWritten);
+  await scan((seq) => catalog.since(seq, ENTRIES_PER_STEP), isUnsigned);
   await scan((seq) => trash.since(seq, ENTRIES_PER_STEP), isPurged);
   const plan: RevertPlan = { reversals: [], skips: [] };
   for (const name of [...names].sort()) {
@@ -44,7 +46,10 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
     const all = [...live, ...hidden].sort((a, b) => (isLater(a, b) ? -1 : 1));
     const [current, before] = [live[0], all.find((entry) => !isWritten(entry))];
     if (current !== undefined && current === before) {
-      if (current.via !== 'undo' && live.some(isWritten)) plan.skips.push({ name, reason: `${current.writerName} changed it afterwards` });
+      if (isUnsigned(current)) {
+        const reason = `${current.writerName} states that ${current.statedOperator ?? ''} asked for it; if that is false, add --unverified`;
+        plan.skips.push({ name, reason });
+      } else if (current.via !== 'undo' && live.some(isWritten)) plan.skips.push({ name, reason: `${current.writerName} changed it afterwards` });
     } else if (before?.deleted === false) plan.reversals.push({ name, restore: before });
     else if (before === undefined && Object.keys(all.at(-1)?.replaces ?? {}).length > 0) plan.skips.push({ name, reason: 'the earlier version has expired' });
     else if (current?.deleted === false) plan.reversals.push({ name, restore: undefined });

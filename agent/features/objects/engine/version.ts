@@ -24,6 +24,8 @@ export interface Summary {
   readonly writerName: string;
   /** Who asked for the write, as the writer states it. Absent in versions of earlier releases. */
   readonly author?: string | undefined;
+  /** The operator who asked for it, as the writer states it. A receipt says whether this node has verified that. */
+  readonly statedOperator?: string | undefined;
   /** It came through the S3 endpoint, or reverts another node's change. */
   readonly via?: 's3' | 'undo' | undefined;
   /** Version vector: for each writer, the time of its last version that this one replaces. */

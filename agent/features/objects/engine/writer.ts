@@ -167,6 +167,7 @@ export class Writer {
         writer: writerOf(env.self),
         writerName: env.members().find((member) => member.id === env.self)?.name ?? env.self,
         ...(author && { author: author.name }),
+        ...(author?.operator !== undefined && { statedOperator: author.operator }),
         ...(author?.via && { via: author.via }),
         replaces: latest === undefined ? {} : { ...latest.replaces, [latest.writer]: latest.time },
         deleted: false,
