@@ -98,6 +98,19 @@ describe('authority', { timeout: 120_000 }, () => {
     expect((await keyless(0).call('invitations', {})).map(({ label }) => label)).not.toContain('forged');
   });
 
+  it("cancels a revoked operator's running task, and nobody else's", async () => {
+    const { api } = attic().as(await (await addOperator(mesh, 'lou', 'user')).signedOn(0));
+    const order = { command: ['sleep', '600'], environment: {}, on: 'shed', needs: '', prefers: '', owner: 'lou', timeoutMs: 600_000, memoryBytes: 2 ** 26 };
+    const start = async (client) => (await client.call('run', { ...order, priority: 'normal', repeatable: false, input: false, dryRun: false })).task.id;
+    const stateOf = async (task: string) => (await keyless(0).call('task-read', { task, offset: 0, waitMs: 0 })).task;
+    const [id, others] = [await start(api), await start(keyless(0))];
+    await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'running' }));
+    await mesh.agents[0].robonet(['operator', 'revoke', 'lou']);
+    await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'cancelled', reason: 'lou is no longer an operator' }));
+    expect(await stateOf(others)).toMatchObject({ state: 'running' });
+    await keyless(0).call('task-cancel', { task: others });
+  });
+
   it("ends a revoked admin's triggers, receivers and keys, lists them, and lets another admin adopt them", async () => {
     const { api } = attic().as((await addOperator(mesh, 'kim', 'admin')).principalOn(0));
     await api.call('workflows.apply', { definition: { ...invites('cards', 'by-kim'), triggers: [{ file_stored: 'cards/' }] } });

@@ -13,6 +13,7 @@ import { describePrincipal, type Principal } from './principal.ts';
 import { type Session, verifySession } from './session.ts';
 
 const CACHED_MAX = 1_024;
+const WATCH_EVERY_MS = 1_000;
 const PROOF_CHARACTERS_MAX = 2_000;
 const REMOVALS = { leave: 'has left the mesh', forget: 'was removed from the mesh', close: 'was removed from the mesh', bar: 'is banned' } as const;
 
@@ -125,9 +126,22 @@ export class Authority {
     return { role: operator.role === 'admin' && !isVerified ? 'user' : operator.role, ended: null, isVerified };
   }
 
-  /** Whether it is an operator whose key has been revoked since the request began. */
-  isRevoked({ key }: Principal): boolean {
-    return key !== undefined && this.#node.credentials.operator(key) === undefined;
+  /** For work that outlasts its request: calls `onEnd` once if the principal loses its rights, as an author would. Returns the function that stops watching. */
+  watch({ name, key, node }: Principal, onEnd: (reason: string) => void): () => void {
+    const { credentials } = this.#node;
+    const reasonNow = (): string | undefined => {
+      if (key !== undefined && credentials.operator(key) === undefined) return `${name} is no longer an operator`;
+      const removal = node === this.#members.self().aid ? undefined : credentials.removal(node);
+      if (removal === undefined || (key !== undefined && removal !== 'bar')) return undefined;
+      return `${key === undefined ? name : this.#nameOf(node)} ${REMOVALS[removal]}`;
+    };
+    const timer = setInterval(() => {
+      const reason = reasonNow();
+      if (reason === undefined) return;
+      clearInterval(timer);
+      onEnd(reason);
+    }, WATCH_EVERY_MS).unref();
+    return () => clearInterval(timer);
   }
 
   /** Whether it is an operator who has the role admin, and may use it here. The user of a node's socket is not. */

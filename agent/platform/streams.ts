@@ -15,7 +15,6 @@ import { validate } from './validate.ts';
 
 /** The field of a stream's input that carries the principal's proof. Older agents ignore it. */
 const PROOF = '$proof';
-const REVOCATION_CHECK_MS = 1_000;
 
 type Specs = Declared<'streams'>;
 type Format = z.ZodType | 'bytes';
@@ -114,17 +113,9 @@ export class PeerStreams {
       const serve = async (): Promise<void> => send(stream, spec.output, (await route.invoke(validate(spec.input, input), context)) as AsyncIterable<unknown>);
       if (principal.key === undefined) return serve();
       // Revoking closes an operator's own connections, but not what they opened through a member's socket.
-      let timer: NodeJS.Timeout | undefined;
-      const revoked = new Promise<never>((_, reject) => {
-        timer = setInterval(() => {
-          if (this.#authority.isRevoked(principal)) reject(new Fault('RN-MESH-131', `${principal.name} is no longer an operator`));
-        }, REVOCATION_CHECK_MS).unref();
-      });
-      try {
-        await Promise.race([serve(), revoked]);
-      } finally {
-        clearInterval(timer);
-      }
+      const { promise: revoked, reject } = Promise.withResolvers<never>();
+      const stopWatching = this.#authority.watch(principal, (reason) => reject(new Fault('RN-MESH-131', reason)));
+      await Promise.race([serve(), revoked]).finally(stopWatching);
     });
   }
 }

@@ -70,7 +70,6 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   context.output.document('operator-revoked', { operator, dependants });
   context.output.line(`Revoked the operator ${printable(operator.name)}.`);
   noteDependants(dependants, context);
-  context.output.note('Detached tasks that they started keep running. Check `robonet tasks`.');
   return undefined;
 }
 

@@ -31,6 +31,7 @@ export function start(platform: Platform): Service<'tasks'> {
       storage: platform,
       launcher: async () => (await import('./in-image.ts')).withImages(await platform.workloads.launcher(), platform),
       onOrder: ({ proof }, from) => platform.activity.record(from, 'tasks', accountedTo(platform.authority.ofPeer(from, proof))),
+      watchRights: ({ proof }, from, onEnd) => platform.authority.watch(platform.authority.ofPeer(from, proof), onEnd),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
       providedSkills: (order) => providedSkills?.(order),

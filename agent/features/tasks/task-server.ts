@@ -14,6 +14,8 @@ import { type Cancelled, copyOf, isInterrupted, isOver, newTask, type Party, typ
 
 const FOLLOW_BYTES = STREAM_LIMITS.chunkBytes;
 
+export type RightsWatcher = (order: TaskOrder, from: string, onEnd: (reason: string) => void) => () => void;
+
 interface Parts {
   readonly peers: Peers;
   readonly runner: Runner;
@@ -24,6 +26,8 @@ interface Parts {
   readonly recall: (task: Task, reason: string) => Promise<readonly Party[]>;
   /** Called with each order from another node. */
   readonly onOrder?: ((order: TaskOrder, from: string) => void) | undefined;
+  /** Calls `onEnd` if the submitter loses their rights, until the returned function is called. */
+  readonly watchRights?: RightsWatcher | undefined;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -126,6 +130,7 @@ export class TaskServer {
     const own = task ?? newTask(order, by);
     const access = order.isSkill === true || order.grantToken !== undefined ? await this.#parts.accessFor?.(order, by.aid) : undefined;
     await runner.start({ ...order, ...access }, own);
+    void own.over.then(this.#parts.watchRights?.(order, by.aid, (reason) => runner.stop(id, 'cancelled', reason)));
     own.move({ state: 'running', node: peers.self, startedAt: Date.now(), position: null });
     if (task === undefined) {
       results.add(own);

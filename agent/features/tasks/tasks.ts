@@ -21,7 +21,7 @@ import { HandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { traceTask } from './task-spans.ts';
-import { TaskServer } from './task-server.ts';
+import { type RightsWatcher, TaskServer } from './task-server.ts';
 import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
 import { type PlacementView, placementView, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import { queuePath } from './queue-file.ts';
@@ -43,6 +43,7 @@ export interface TasksOptions {
   readonly attachStore?: StoreAttacher;
   /** Called with each order from another node. */
   readonly onOrder?: (order: TaskOrder, from: string) => void;
+  readonly watchRights?: RightsWatcher;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -118,6 +119,7 @@ export class Tasks {
       isDraining,
       accessFor,
       onOrder: options.onOrder,
+      watchRights: options.watchRights,
       withdraw: (id, reason) => this.#dispatcher.withdraw(id, reason),
       recall: (task, reason) => this.#dispatcher.recall(task, reason),
     });
