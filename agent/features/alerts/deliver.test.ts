@@ -66,6 +66,11 @@ test('Gotify gets a title and a priority, with the token in a header or in the a
   expect((await sent(`{gotify: "${hook.url}/message?token=A"}`)).path).toBe('/message?token=A');
 });
 
+test('Gotify gets the end of a critical alert at a low priority', async () => {
+  expect(await sendHere(platform, receiverOf(`{gotify: "${hook.url}", secret: s}`), { ...alert, state: 'resolved' })).toBeNull();
+  expect(JSON.parse(hook.requests.at(-1).body)).toEqual({ title: 'home: heat resolved', message: SUMMARY, priority: 3 });
+});
+
 test('Telegram gets text without markup, within 4,096 characters', async () => {
   const entry = `{telegram: -1001234567890, secret: s, server: "${hook.url}"}`;
   expect(await sent(entry)).toMatchObject({ path: '/bot12:TOKEN/sendMessage', body: { chat_id: '-1001234567890', text: `home: heat firing\n${SUMMARY}` } });

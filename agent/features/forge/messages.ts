@@ -33,6 +33,7 @@ const toolCallPart = z.object({
   id: z.string().nullish(),
   function: z.object({ name: z.string().nullish(), arguments: z.string().nullish() }).optional(),
 });
+export type ToolCallPart = z.infer<typeof toolCallPart>;
 const delta = z.object({
   content: z.string().nullish(),
   reasoning_content: z.string().nullish(),

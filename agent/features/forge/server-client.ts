@@ -9,7 +9,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { type AnswerPart, serverChunk, type ToolCall } from './messages.ts';
+import { type AnswerPart, serverChunk, type ToolCall, type ToolCallPart } from './messages.ts';
 
 export interface Server {
   /** Ends with the API's prefix, such as `/v1`. */
@@ -56,7 +56,7 @@ export async function* streamChat(
   const watch = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
   const either = AbortSignal.any([signal, stalled.signal]);
   let timer = watch(Math.max(LIMITS.firstTokenMsMax, stallMs));
-  const calls = new Map<number, ToolCall>();
+  const calls = new ToolCalls();
   let finishReason: string | undefined;
   let usage: Extract<AnswerPart, { kind: 'end' }>['usage'] = null;
   try {
@@ -69,13 +69,8 @@ export async function* streamChat(
       const { content = choice?.text, reasoning, reasoning_content: thought = reasoning, tool_calls: parts } = choice?.delta ?? choice?.message ?? {};
       finishReason = choice?.finish_reason ?? (isStream ? finishReason : 'stop');
       usage = chunk.usage ?? usage;
-      for (const [at, { index = at, id, function: piece }] of (parts ?? []).entries()) {
-        const call = calls.get(index) ?? { id: id ?? `call_${String(index)}`, type: 'function', function: { name: '', arguments: '' } };
-        call.function.name ||= piece?.name ?? '';
-        call.function.arguments += piece?.arguments ?? '';
-        calls.set(index, call);
-      }
-      if (!content && !thought && calls.size === 0) continue;
+      calls.add(parts ?? []);
+      if (!content && !thought && calls.all.length === 0) continue;
       // A slow reader is not the server's fault.
       clearTimeout(timer);
       if (thought) yield { kind: 'text', text: thought, isReasoning: true };
@@ -88,7 +83,34 @@ export async function* streamChat(
   } finally {
     clearTimeout(timer);
   }
-  yield { kind: 'end', finishReason, toolCalls: [...calls.values()], usage };
+  // Some servers end with `stop`, and clients run tools only after `tool_calls`.
+  yield { kind: 'end', finishReason: finishReason === 'stop' && calls.all.length > 0 ? 'tool_calls' : finishReason, toolCalls: calls.all, usage };
+}
+
+/** Joins the streamed parts of tool calls. Some servers give every call the index 0, or none, so the index alone does not tell calls apart. */
+class ToolCalls {
+  readonly all: ToolCall[] = [];
+  readonly #latest = new Map<number, ToolCall>();
+
+  add(parts: readonly ToolCallPart[]): void {
+    for (const [at, part] of parts.entries()) {
+      const index = part.index ?? at;
+      let call = this.#latest.get(index);
+      if (call === undefined || beginsAnother(part, call)) {
+        call = { id: part.id ?? `call_${String(this.all.length)}`, type: 'function', function: { name: '', arguments: '' } };
+        this.all.push(call);
+        this.#latest.set(index, call);
+      }
+      call.function.name ||= part.function?.name ?? '';
+      call.function.arguments += part.function?.arguments ?? '';
+    }
+  }
+}
+
+function beginsAnother({ id, function: piece }: ToolCallPart, call: ToolCall): boolean {
+  if (!piece?.name || call.function.name === '') return false;
+  if (id && id !== call.id) return true;
+  return Boolean(piece.arguments?.trim()) && jsonOf(call.function.arguments) !== undefined;
 }
 
 async function send(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
