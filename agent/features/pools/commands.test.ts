@@ -100,6 +100,22 @@ test('map numbers its items, and resumes one whose file changed while it ran', a
   expect(readFileSync(join(mesh.folder, 'changing.1'), 'utf8')).toBe('newer');
 });
 
+test('map says which resumed results are older than its script or variables', async () => {
+  const [script, source] = [join(mesh.folder, 'say.sh'), join(mesh.folder, "-it's {} $x*\n.txt")];
+  writeFileSync(source, 'odd');
+  const map = async (text: string, variable: string) => {
+    writeFileSync(script, text);
+    pipeIn(source);
+    const options = ['-0', '--resume', `${script}.done`, '--file', script, '--env', variable, '--transferfile', '{}'];
+    const { out, err } = await attic.robonet(['map', ...options, '--', 'sh', 'say.sh', '{}']);
+    return [out.trim(), err.includes('1 item ran before --file or --env changed')];
+  };
+  expect(await map('cat "$1"', 'A=1')).toEqual(['odd', false]);
+  expect(await map('echo new', 'A=1')).toEqual(['odd', true]);
+  expect(await map('cat "$1"', 'A=2')).toEqual(['odd', true]);
+  expect(await map('cat "$1"', 'A=1')).toEqual(['odd', false]);
+});
+
 test('a large result of map is not stored with its task', async () => {
   const path = join(mesh.folder, 'large');
   pipeIn(path);

@@ -34,7 +34,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   const path = invocation.text('resume');
   const job = await fileJobOf(invocation, workers);
   const fileWords = [...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]), ...(job?.returns ?? []).flatMap((file) => ['--return', file])];
-  const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command]);
+  const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command], workers);
   /** What a saved result depends on, besides the item. */
   const circumstances = (item: FileItem): string | undefined =>
     words.some(hasNumber) ? `#${item.id} ${job === undefined ? '' : stampOf(job, item)}` : job && stampOf(job, item);
@@ -62,6 +62,11 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       });
   }
 
+  const warnOfOutdated = (): void => {
+    if (resume !== undefined && resume.outdated > 0)
+      output.note(`${countOf(resume.outdated, 'item')} ran before --file or --env changed, and did not run again; to redo them, name a new file for --resume`);
+  };
+
   if (invocation.flag('dryRun')) {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
     const left: FileItem[] = [];
@@ -71,6 +76,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       const run = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
       return [...files('send', job?.transfers), `run ${run.map(quote).join(' ')}`, ...files('return', job?.returns)].join(', ');
     });
+    warnOfOutdated();
     return sayWould(context, `spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews);
   }
 
@@ -91,6 +97,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
     context,
   );
   if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
+  warnOfOutdated();
   if (failed > 0) output.note(`${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`);
   return exitCodeOf(failed, total);
 }

@@ -1,25 +1,38 @@
 /** The file of `map --resume`: a header line that names the command, then one JSON line for each item that succeeded. */
+import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
-import type { JobView } from './contract.ts';
+import type { Deployment, JobView } from './contract.ts';
 import { errors } from './errors.ts';
 import { jsonLines, parseJson } from './lines.ts';
 
 const header = z.object({ type: z.literal('robonet-map'), command: z.array(z.string()) });
-const finished = z.object({ input: z.string(), output: z.unknown(), worker: z.string().optional(), files: z.string().optional() });
+const finished = z.object({
+  input: z.string(),
+  output: z.unknown(),
+  worker: z.string().optional(),
+  files: z.string().optional(),
+  setup: z.string().optional(),
+});
 
 export class ResumeFile {
+  /** How many of the results taken were made with another `--file` or `--env`. */
+  outdated = 0;
   readonly #path: string;
+  /** A digest of `--file` and `--env`. */
+  readonly #setup: string;
   /** By item, so the input may come in another order. */
-  readonly #saved = new Map<string, JobView[]>();
+  readonly #saved = new Map<string, { readonly result: JobView; readonly isOutdated: boolean }[]>();
   /** Written before the next records. */
   #preamble: string;
 
   /** `command` includes the options that name files. */
-  constructor(path: string, command: readonly string[]) {
+  constructor(path: string, command: readonly string[], { env, files: scripts }: Deployment) {
     this.#path = path;
+    const parts = [...Object.entries(env), ...scripts.map(({ name, base64 }) => [name, base64])].map((part) => JSON.stringify(part));
+    this.#setup = createHash('sha256').update(parts.toSorted().join()).digest('hex').slice(0, 8);
     const text = this.#guard(() => (existsSync(path) ? readFileSync(path, 'utf8') : ''));
     this.#preamble = text === '' ? `${JSON.stringify({ type: 'robonet-map', command })}\n` : text.endsWith('\n') ? '' : '\n';
     if (text === '') return;
@@ -34,27 +47,34 @@ export class ResumeFile {
         },
       );
     // A line that a crash cut short is skipped, and its item runs again.
-    for (const { input, files = '', ...result } of lines.flatMap((line) => finished.safeParse(parseJson(line)).data ?? []))
-      this.#saved.set(`${files}\0${input}`, [...(this.#saved.get(`${files}\0${input}`) ?? []), { id: '', state: 'succeeded', ...result }]);
+    for (const { input, files = '', setup = this.#setup, ...result } of lines.flatMap((line) => finished.safeParse(parseJson(line)).data ?? [])) {
+      const key = `${files}\0${input}`;
+      this.#saved.set(key, [...(this.#saved.get(key) ?? []), { result: { id: '', state: 'succeeded', ...result }, isOutdated: setup !== this.#setup }]);
+    }
   }
 
   /** An item that occurs twice needs two results. `files` describes the files that go with it; a result for other files does not count. */
   take(item: string, files = ''): JobView | undefined {
-    return this.#saved.get(`${files}\0${item}`)?.shift();
+    const saved = this.#saved.get(`${files}\0${item}`)?.shift();
+    if (saved?.isOutdated === true) this.outdated += 1;
+    return saved?.result;
   }
 
   append(results: readonly z.infer<typeof finished>[]): void {
-    this.#guard(() => appendFileSync(this.#path, Buffer.concat([Buffer.from(this.#preamble), jsonLines(results)])));
+    const lines = jsonLines(results.map((result) => ({ ...result, setup: this.#setup })));
+    const effect = results.length === 0 ? undefined : 'The command stopped. Items that are not recorded in the file run again when you repeat it.';
+    this.#guard(() => appendFileSync(this.#path, Buffer.concat([Buffer.from(this.#preamble), lines])), effect);
     this.#preamble = '';
   }
 
-  #guard<Value>(action: () => Value): Value {
+  #guard<Value>(action: () => Value, effect?: string): Value {
     try {
       return action();
     } catch (error) {
       throw new Fault(errors['RN-POOL-002'], `${this.#path} cannot be used: ${fileTrouble(error)}`, {
         cause: error,
-        next: 'Check the path and its permissions.',
+        ...(effect !== undefined && { effect }),
+        next: 'Check the path, its permissions and the free space.',
       });
     }
   }
