@@ -88,6 +88,36 @@ export function referencesOf(source: string): readonly (readonly string[])[] {
   return visit(parse(source)).filter((path) => path.length > 0);
 }
 
+interface TextTest {
+  readonly path: readonly string[];
+  readonly text: string;
+  /** Whether the expression is true, rather than false, where the value equals the text. */
+  readonly wantsEqual: boolean;
+}
+
+/** Where an expression that `referencesOf` accepts tests one value against quoted text. */
+export function textTestsOf(source: string): readonly TextTest[] {
+  const visit = (expression: Expression, isNegated: boolean): TextTest[] => {
+    const node = expression as CoreExpression;
+    if (node.type === 'UnaryExpression') return visit(node.argument, !isNegated);
+    if (node.type !== 'BinaryExpression') return [];
+    const sides = [node.left, node.right];
+    if (node.operator !== '==' && node.operator !== '!=') return sides.flatMap((side) => visit(side, isNegated));
+    const [path, text] = [sides.map(pathOf).find((found) => found !== undefined), sides.find(({ type }) => type === 'Literal')?.['value']];
+    return path === undefined || typeof text !== 'string' ? [] : [{ path, text, wantsEqual: (node.operator === '==') !== isNegated }];
+  };
+  return visit(parse(source), false);
+}
+
+/** Of `a.b`, or of `'${{ a.b }}'` in a condition. */
+function pathOf(expression: Expression): readonly string[] | undefined {
+  const node = expression as CoreExpression;
+  if (node.type === 'Identifier') return [node.name];
+  if (node.type === 'MemberExpression') return [...(pathOf(node.object) ?? ['']), String(node.property[node.computed ? 'value' : 'name'])];
+  const [only, ...others] = node.type === 'CallExpression' && node.callee['name'] === 'concat' ? node.arguments.filter((part) => part['value'] !== '') : [];
+  return only === undefined || others.length > 0 ? undefined : pathOf(only);
+}
+
 /** The value of an expression that `referencesOf` accepts. */
 export function evaluate(source: string, scope: Scope): unknown {
   return valueOf(parse(source), scope, 'value');

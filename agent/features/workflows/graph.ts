@@ -27,10 +27,13 @@ export function templatesOf(step: Step): readonly (readonly [Path, string])[] {
   ];
 }
 
+export function expressionsIn([key]: Path, text: string): readonly string[] {
+  return key === 'if' ? [conditionSource(text)] : splitTemplate(text).filter((_, index) => index % 2 === 1);
+}
+
 /** Throws if an expression is malformed. */
-export function referencesIn([key]: Path, text: string): readonly (readonly string[])[] {
-  const sources = key === 'if' ? [conditionSource(text)] : splitTemplate(text).filter((_, index) => index % 2 === 1);
-  return sources.flatMap(referencesOf);
+export function referencesIn(path: Path, text: string): readonly (readonly string[])[] {
+  return expressionsIn(path, text).flatMap(referencesOf);
 }
 
 /** A compensation runs after all steps, so its references add no dependency. */

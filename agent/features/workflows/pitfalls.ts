@@ -1,10 +1,10 @@
 /** What a file may say but would not do as its author expects, mostly habits from GitHub Actions and Dagu. Saved workflows are not checked for these. */
 import { messageOf } from '#core/node/command-line/report.ts';
-import { activitiesOf } from './check.ts';
+import { activitiesOf, suggest } from './check.ts';
 import type { WorkflowProblem } from './contract.ts';
-import { type Activity, listOf, STREAMS, type Workflow } from './definition.ts';
-import { hasTemplate } from './expressions.ts';
-import { templatesOf } from './graph.ts';
+import { type Activity, listOf, type Step, STREAMS, type Workflow } from './definition.ts';
+import { hasTemplate, textTestsOf } from './expressions.ts';
+import { dependenciesOf, expressionsIn, type Path, referencesIn, templatesOf } from './graph.ts';
 import { bindScript, ScriptError } from './shell-script.ts';
 
 export interface Pitfall extends WorkflowProblem {
@@ -24,6 +24,9 @@ const BASH_ONLY = new RegExp(
 );
 const BASH = '#!/usr/bin/env bash';
 const PLAIN_KEYS = ['call', 'action', 'operation', 'query', 'except', 'without', 'any_of', 'grant', 'secrets'] as const;
+const STEP_STATES = ['succeeded', 'failed', 'skipped', 'cancelled'];
+const TRIGGER_KINDS = ['manual', 'time', 'node_joined', 'file_stored', 'alert'];
+const TRIGGER_FIELDS = ['kind', 'time', 'node', 'name', 'size', 'version', 'rule', 'severity', 'summary', 'nodes'];
 
 export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, undefined> {
   for (const key of ['inputs', 'triggers'] as const)
@@ -32,6 +35,7 @@ export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, u
         yield { path: [key, key === 'triggers' ? Number(name) : name], text: 'expressions are not evaluated here; write the value, or use it in a step' };
   for (const [name, step] of Object.entries(workflow.steps))
     for (const [path, text] of templatesOf(step)) {
+      for (const pitfall of inExpressions(step, path, text)) yield { ...pitfall, path: ['steps', name, ...path] };
       const [, typed] = /(?:(?<!\$)\{\{|\$\{(?!\{)|\$\(\()\s*((?:inputs|steps|trigger)\.[A-Za-z][\w.-]*)\s*[})]/.exec(text) ?? [];
       // A script may write a template for another program.
       const [root, member = ''] = typed?.split('.') ?? [];
@@ -59,6 +63,30 @@ export function chooseShells(workflow: Workflow): Workflow {
     ] as const;
   });
   return { ...workflow, steps: Object.fromEntries(steps) };
+}
+
+/** Tests that can never come true, and values that never exist. */
+function* inExpressions(step: Step, path: Path, template: string): Generator<Omit<Pitfall, 'path'>, undefined, undefined> {
+  const needsSuccess = path[0] === 'if' && (step.when ?? 'success') === 'success';
+  const never = (other: string, outcome: string): string => `this step is skipped if ${other} ${outcome}, whatever its condition says; add \`when: always\``;
+  const tests = expressionsIn(path, template).flatMap(textTestsOf);
+  for (const [root, name = '', field] of referencesIn(path, template)) {
+    if (root === 'trigger' && !['', '*', ...TRIGGER_FIELDS].includes(name)) yield { text: `a trigger has no value '${name}'${suggest(name, TRIGGER_FIELDS)}` };
+    if (needsSuccess && root === 'steps' && field === 'error') yield { text: never(name, 'fails'), ...(/!(?!=)|==/.test(template) && { isWarning: true }) };
+  }
+  for (const { path: tested, text, wantsEqual } of tests) {
+    const [root, name = '', field] = tested;
+    const isState = root === 'steps' && field === 'state';
+    const known = isState ? STEP_STATES : root === 'trigger' && name === 'kind' ? TRIGGER_KINDS : undefined;
+    if (known?.includes(text) === false) yield { text: `${tested.join('.')} is never '${text}'; it is one of ${known.join(', ')}` };
+    else if (isState && needsSuccess) {
+      const isOnlyOne = dependenciesOf(step).length === 1;
+      if (wantsEqual && text === 'failed') yield { text: never(name, 'fails') };
+      // With further dependencies, it still starts if that step was skipped.
+      else if (!wantsEqual && text === 'succeeded') yield { text: never(name, 'fails'), ...(!isOnlyOne && { isWarning: true }) };
+      else if (wantsEqual && text === 'skipped' && isOnlyOne) yield { text: never(name, 'is skipped') };
+    }
+  }
 }
 
 function* inActivity(activity: Activity, { steps }: Workflow): Generator<Pitfall, undefined, undefined> {

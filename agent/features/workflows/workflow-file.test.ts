@@ -16,6 +16,14 @@ describe('a workflow file', () => {
     ['inputs: { who: }\ntriggers: [{ every: 1h }]\nsteps: { a: { run: x } }', /:2:.*give it a default/],
     ['steps:\n  a: { run: x }\n  b: { run: y, if: steps.a.outputs }', /:4:.*did you mean output\?/],
     ['steps:\n  a: { run: x }\n  b: { run: y, if: steps.a.output == ok }', /:4:.*single quotes/],
+    [`steps:\n  a: { run: x }\n  b: { run: y, when: always, if: "steps.a.state == 'failure'" }`, /:4:.*never 'failure'; it is one of succeeded, failed/],
+    [`steps:\n  a: { run: x }\n  b: { run: y, if: "'success' == '\${{ steps.a.state }}'" }`, /:4:.*never 'success'/],
+    [`steps:\n  a: { run: x }\n  b: { run: y, if: "steps.a.state == 'failed'" }`, /:4:.*when: always/],
+    [`steps:\n  a: { run: x }\n  b: { run: y, if: "!(steps.a.state == 'succeeded')" }`, /:4:.*when: always/],
+    [`steps:\n  a: { run: x }\n  b: { run: y, if: "steps.a.state == 'skipped'" }`, /:4:.*when: always/],
+    ['steps:\n  a: { run: x }\n  b: { run: y, if: steps.a.error }', /:4:.*when: always/],
+    [`steps:\n  a: { run: x, if: "trigger.kind == 'cron'" }`, /:3:.*never 'cron'/],
+    ['steps:\n  a:\n    run: echo ${{ trigger.file }}', /:4:.*no value 'file'/],
     ['steps:\n  a: { run: x, if: 1 + 1 }', /:3:.*cannot read "1 \+ 1"/],
     ['steps:\n  a:\n    run: echo ${{ item }}', /:4:.*for_each/],
     ['steps:\n  a:\n    run: echo ${{ run.id', /:4:.*not closed/],
@@ -57,6 +65,10 @@ describe('a workflow file', () => {
     expect(workflow.steps).toEqual({ a: { run: 'date', fallback: { run } } });
     expect(warnings).toEqual([expect.stringMatching(/:3:.*so bash runs this script/)]);
   });
+
+  it.each([`when: always, if: "steps.a.state == 'failed'"`, `if: "steps.a.state != 'failed' && trigger.kind == 'time'"`])('accepts %s', (keys) =>
+    expect(parseWorkflow('w.yaml', `name: w\nsteps:\n  a: { run: x }\n  b: { run: y, ${keys} }\n`).warnings).toEqual([]),
+  );
 
   it('is read as people type it', () => {
     expect(read('Steps:\n  a: { command: true, env: { N: 007 } }\n  b:\n    run: [sleep, 1]\n    depends-on: a\n    retries: "2"').steps).toEqual({
