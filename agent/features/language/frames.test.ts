@@ -147,8 +147,35 @@ describe('an outage', () => {
     ['nas', node],
   ]);
   const lines = [...sides.map((side) => event(0, ...side, 'down')), ...sides.map((side) => event(120, ...side, 'up'))];
-  const ask = (timeline, self) =>
-    timelineAnswer({ truncated: false, unreachable: [], ...timeline }, { range: rangeOf('today', NOW), self, isAboutOutages: true }).text;
+  const ask = (timeline, self, background = {}, isAboutOutages = true) =>
+    timelineAnswer(
+      { truncated: false, unreachable: [], ...timeline },
+      { range: rangeOf('today', NOW), self, isAboutOutages },
+      { earlier: [], members: [], problems: [], ...background },
+    ).text;
+
+  test('counts if it began before the period', () => {
+    const earlier = [event(-86_400, 'a', 'nas', 'down')];
+    const members = [{ name: 'nas', isOnline: false }];
+    expect(ask({ lines: [event(0, 'a', 'nas', 'up')] }, 'a', { earlier })).toMatch(/^nas was offline for .* from Wed 4 Mar at 14:30\.$/);
+    expect(ask({ lines: [] }, 'a', { earlier, members })).toMatch(/^nas was offline from Wed 4 Mar at 14:30, with no return in this period\.$/);
+    expect(ask({ lines: [] }, 'a', { members })).toBe('nas is offline now.');
+    expect(ask({ lines: [] }, 'a', { earlier: [...earlier, event(-86_000, 'a', 'nas', 'up')] })).toBe('No outage is recorded today.');
+    expect(ask({ lines: [] }, 'a', { earlier })).toBe('No outage is recorded today.');
+  });
+
+  test('that nobody saw shows as a start', () => {
+    const start = { at: NOW + 110_000, node: 'nas', code: 'NODE_STARTED', level: 'info', text: 'started' };
+    expect(ask({ lines: [start] }, 'a')).toMatch(/^The agent started without a recorded outage: nas on/);
+    expect(ask({ lines: [...lines, start] }, 'a')).not.toContain('started');
+  });
+
+  test('is not the only trouble', () => {
+    const failed = ['a', 'b'].map((node) => ({ at: NOW, node, code: 'WORKFLOW_FAILED', level: 'warning', text: 'run 1 failed' }));
+    const alert = { at: NOW, node: 'a', code: 'ALERT_FIRING', level: 'notice', text: 'disk > 90' };
+    const text = ask({ lines: [...failed, alert] }, 'a', { problems: [{ text: 'web is failing', nodes: [] }] }, false);
+    expect(text).toMatch(/^There is 1 problem now: web is failing\..* 2 other warnings; .*disk > 90\.$/);
+  });
 
   test.each(['a', 'nas'])("is one episode from the majority's view, asked on %s", (self) => {
     expect(ask({ lines }, self)).toMatch(/^nas was offline for 2 ?m\w* from Thu 5 Mar at 14:30\.$/);

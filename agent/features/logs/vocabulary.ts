@@ -4,6 +4,7 @@ import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
 import { type Answer, type AnswerContext, frame, LATEST_WORDS, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { timelineAnswer } from './timeline-answer.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
+import { MINUTE } from '#core/time/time.ts';
 import type { Line } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
 
@@ -29,8 +30,15 @@ function timelineInput({ nodes, range }: Asked): InputOf<Api['logs.timeline']> {
 const answerAbout =
   (subject: 'outages' | 'everything') =>
   async (own: OutputOf<Api['logs.timeline']>, asked: Asked, { api, self }: AnswerContext): Promise<Answer> => {
-    const timeline = asked.nodes === undefined ? own : await api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined }));
-    return timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' });
+    const [timeline, before, status] = await Promise.all([
+      asked.nodes === undefined ? own : api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined })),
+      api.call('logs.timeline', { to: asked.range.from - 1, limit: LIMITS.linesMax }),
+      api.call(subject === 'outages' ? 'status' : 'status.checked', {}),
+    ]);
+    const members = status.nodes.map(({ name, self: isSelf, liveness }) => ({ name, isOnline: isSelf || liveness === 'up' || liveness === 'suspect' }));
+    const isOver = (asked.range.to ?? Infinity) < Date.now() - MINUTE;
+    const problems = isOver ? undefined : status.problems.filter(({ severity }) => severity !== 'notice');
+    return timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' }, { earlier: before.lines, members, problems });
   };
 
 function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]; truncated: boolean; unreachable: readonly string[] }, what: string): Answer {

@@ -291,7 +291,7 @@ export const contract = {
     },
   },
   events: {
-    WORKFLOW_FAILED: 'a triggered run failed; it stays in the status until a run of that workflow succeeds',
+    WORKFLOW_FAILED: 'a run failed; a triggered one stays in the status until a run of that workflow succeeds',
     WORKFLOW_SAVED: 'a workflow or schedule was saved; `robonet workflow restore` brings back the version before',
     WORKFLOW_REMOVED: 'a workflow or schedule was removed; `robonet workflow restore` brings it back',
     WORKFLOW_REVERTED: "`robonet sentinel undo` reverted a node's change to a workflow",

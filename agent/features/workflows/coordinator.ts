@@ -123,8 +123,7 @@ export class Coordinator {
     }
     for (const record of [run, ...records.values()]) bytes += Buffer.byteLength(JSON.stringify(record)) + KEY_BYTES;
     const ended: RunRecord = { ...run, state, endedAt: host.now(), bytes };
-    if (state === 'failed' && run.trigger.kind !== 'manual' && this.#isNewFailure(run, records))
-      await notifyOwner(this.#platform, run.workflow, `run ${id} of ${run.workflow} failed at ${describeFailure(records)}`, id);
+    if (state === 'failed') await this.#reportFailure(run, records);
     const writes = (): readonly Change[] =>
       repository.active.get(id) === undefined
         ? [repository.active.delete(id)]
@@ -136,6 +135,16 @@ export class Coordinator {
         if (!term.signal.aborted) this.#log(`the end of run ${id} was not saved`, error);
         await sleep(RESTART_MS, undefined, { signal: term.signal }).catch(() => undefined); // aborted
       }
+  }
+
+  async #reportFailure(run: RunRecord, records: ReadonlyMap<string, StepRecord>): Promise<void> {
+    const text = `run ${run.id} of ${run.workflow} failed at ${describeFailure(records)}`;
+    const saved = this.#repository.saved.get(run.workflow);
+    const isManual = run.trigger.kind === 'manual';
+    // Other failures reach the timeline through the status of their saved workflow.
+    if (saved === undefined || (isManual && saved.schedule === undefined))
+      this.#platform.node.record({ code: 'WORKFLOW_FAILED', severity: 'warning', text, data: { workflow: run.workflow } });
+    if (!isManual && this.#isNewFailure(run, records)) await notifyOwner(this.#platform, run.workflow, text, run.id);
   }
 
   /** The owner hears of the first failure in a row, unless the workflow has told them itself. */

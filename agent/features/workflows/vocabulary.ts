@@ -133,11 +133,13 @@ export const vocabulary: Vocabulary = {
         if (id === undefined) return { text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` };
         const { state, steps, startedAt, endedAt } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
         const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
-        const { runs } = state === 'succeeded' ? { runs: [] } : await api.call('workflows.list', { name });
-        const good = runs.find((run) => run.state === 'succeeded');
+        const { runs } = await api.call('workflows.list', { name });
+        const good = state === 'succeeded' ? undefined : runs.find((run) => run.state === 'succeeded');
+        const others = range === undefined ? [] : runs.filter((run) => run.id !== id && run.state === 'failed' && isWithin(run.startedAt, range));
+        const earlier = others.length === 0 ? '' : ` ${counted(others.length, 'earlier run')}${rangeWords(range)} failed.`;
         const success = good === undefined ? '' : ` Its last successful run began on ${momentWords(good.startedAt)}.`;
         return {
-          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${success}`,
+          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${earlier}${success}`,
           rows: steps.map((step) => ({ step: step.name, state: step.state, note: step.note })),
         };
       },
