@@ -66,7 +66,11 @@ test('a rollback returns the files and the private values, and keeps the data', 
   await sh('robonet app rollback --yes');
   expect(await page()).toBe('one');
   expect(await sh(`robonet app exec shop db -- sh -c 'test $PASSWORD = hunter1 && cat /www/new'`)).toBe('new');
-  await sh('robonet app restart shop web');
+  for (const container of ['web', 'db']) {
+    await sh(`robonet app restart shop ${container}`);
+    const { services } = JSON.parse(await sh('robonet service list shop --json'));
+    expect(services[0].replicas).toMatchObject([{ state: 'healthy', failures: 0 }]);
+  }
 });
 
 test('a member without a key reaches neither the values nor the data, and cannot replace or remove the app', async () => {

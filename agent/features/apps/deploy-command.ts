@@ -66,7 +66,9 @@ export async function restart(invocation: Invocation, context: VerbContext): Pro
   const dryRun = invocation.flag('dryRun');
   await client.call('services.restart-container', { name: app.name, container, dryRun }, { signal: context.signal, timeoutMs: 0 });
   if (dryRun) return sayWould(context, `restart the container ${container} of ${app.name}`);
-  context.output.document('app-status', await viewOf(client, app.name, context));
+  // A stalled app runs an earlier version, whose rollout cannot be awaited.
+  const isAwaited = !invocation.flag('detach') && app.stalled == null;
+  context.output.document('app-status', await (isAwaited ? awaitRollout(client, app.name, app.version, context) : viewOf(client, app.name, context)));
   context.output.line(`Restarted ${container} of ${app.name}.`);
   return undefined;
 }

@@ -75,6 +75,10 @@ interface Target {
   readonly container?: string | undefined;
 }
 
+interface Restarter {
+  restartContainer(name: string, container: string | undefined): Promise<void>;
+}
+
 const refused = (error: unknown): Fault => new Fault(errors['RN-SERVICE-002'], messageOf(error), { next: 'Run `robonet service list`.' });
 
 function checkCaller({ platform, permissions }: Parts, name: string, principal: Principal, action: string): void {
@@ -84,9 +88,11 @@ function checkCaller({ platform, permissions }: Parts, name: string, principal: 
   if (principal.role === 'viewer') throw new Fault('RN-MESH-131', `${principal.name} may only view the mesh`);
 }
 
-export async function restartContainer(parts: Parts, { name, container }: Target, principal: Principal): Promise<null> {
+export async function restartContainer(parts: Parts, local: Restarter, { name, container }: Target, principal: Principal): Promise<null> {
   checkCaller(parts, name, principal, 'restart its containers');
-  await (await parts.platform.workloads.containers()).restart(name, container).catch((error: unknown) => Promise.reject(refused(error)));
+  await local.restartContainer(name, container).catch((error: unknown) => {
+    throw new Fault(errors['RN-SERVICE-002'], messageOf(error), { effect: 'The container may be down.', next: 'Run `robonet app list`.' });
+  });
   return null;
 }
 

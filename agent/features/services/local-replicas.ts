@@ -82,6 +82,12 @@ export class LocalReplicas {
     return (await this.#supervisor.logs(name, lines, after, container)).map((line) => ({ ...line, text: this.#parts.platform.redactor.mask(line.text) }));
   }
 
+  async restartContainer(name: string, container: string | undefined): Promise<void> {
+    const engine = await this.#parts.platform.workloads.containers();
+    const restart = engine.restart(name, container);
+    await (this.#replicas.get(name)?.expectRestart(restart) ?? restart);
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
     await this.#supervisor.close();

@@ -58,6 +58,16 @@ export class Replica {
     this.assignment = next ?? this.assignment;
     if (isSame) return;
     this.#isWanted = next !== undefined;
+    this.#startOver();
+  }
+
+  /** A restart that somebody asked for is no failure: the replica is starting, and has its start period again. */
+  async expectRestart(restart: Promise<void>): Promise<void> {
+    this.#startOver();
+    await restart.finally(() => this.#startOver());
+  }
+
+  #startOver(): void {
     this.#health = new Health(startPeriodOf(this.assignment.spec));
     this.loop.wake();
   }
@@ -83,6 +93,7 @@ export class Replica {
         running.pid === 0
           ? null
           : (running.unready ?? (await probe(assignment, supervisor, async () => (this.#secrets ??= await this.#host.readSecrets(assignment)))));
+      if (health !== this.#health) return 0;
       if (!health.observe(running, failure, performance.now())) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
       await supervisor.stop(name);
       return health.backoffMs;

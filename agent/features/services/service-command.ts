@@ -33,9 +33,10 @@ export async function listServices(invocation: Invocation, { output, signal }: V
 
 function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): string[][] {
   const healthy = `${String(replicas.filter(({ state }) => state === 'healthy').length)}/${String(spec.replicas)}`;
+  const ports = portsOf(spec);
   const rows = replicas.map(({ node, version: running, restarts, state, detail }) => [
     node,
-    portsOf(spec).slice(0, PORTS_SHOWN).join() || '-',
+    (ports.slice(0, PORTS_SHOWN).join() || '-') + (ports.length > PORTS_SHOWN ? ` +${String(ports.length - PORTS_SHOWN)}` : ''),
     running.slice(0, 7) + (running === version ? '' : ' (old)'),
     String(restarts),
     detail === null ? state : `${state}: ${detail}`,

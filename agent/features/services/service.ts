@@ -117,7 +117,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         if (from === members.self().aid || platform.authority.actsAsAdmin(principal)) return missingPaths(paths);
         throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
       },
-      'services.restart-here': (target, { principal }) => restartContainer(parts, target, principal),
+      'services.restart-here': (target, { principal }) => restartContainer(parts, local, target, principal),
       'services.report': () => local.report(),
       'services.folders': async () => [...(await folders.list())],
     },

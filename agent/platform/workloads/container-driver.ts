@@ -8,7 +8,7 @@ import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, Driver, ProcessState, ServiceWorkload } from '../workloads.ts';
 import { podmanName } from './container-arguments.ts';
-import { bindTo, containerUnit, hostPortsOf, type Plan, portLabel, serviceFiles } from './container-files.ts';
+import { bindTo, containerUnit, hasEnded, hostPortsOf, launchErrorOf, type Plan, portLabel, serviceFiles } from './container-files.ts';
 import { isInTheWay, listenersOf, whyUnreachable } from './listening.ts';
 import { execInContainer, installPodman, loadedImages, loadImage, runAsRoot, unloadImage } from './podman.ts';
 import { resultOf } from './probes.ts';
@@ -71,7 +71,7 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   async inspect(service: string): Promise<ProcessState | undefined> {
     const { containers } = this.#planOf(service);
     const replaced = new Set(this.#restarting);
-    const keys = 'LoadState,SubState,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
+    const keys = 'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
     const shown = await run(['systemctl', 'show', `--property=${keys}`, unitOf(service), ...containers.map(({ name }) => containerUnit(service, name))]);
     const [parent = {}, ...units] = shown
       .split('\n\n')
@@ -147,14 +147,23 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     const name = this.#find(service, container);
     const unit = containerUnit(service, name);
     this.#restarting.add(unit);
-    const { code } = await run(['systemctl', 'stop', unit], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 })
-      .then(() => outputOf(['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'], 10 * MINUTE))
-      .finally(() => this.#restarting.delete(unit));
-    if (code !== 0) throw new Error(`container ${name} cannot start: ${this.#read(service, `${name}.error`)?.split('\n').at(-1) ?? ''}`);
+    try {
+      await run(['systemctl', 'stop', unit], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
+      // systemd keeps a stopped unit while another is ordered after it, and then refuses to create it again.
+      const isKept = (await run(['systemctl', 'show', '--value', '--property=LoadState', unit])).trim() === 'loaded';
+      if (isKept) await outputOf(['systemctl', 'reset-failed', unit]);
+      for (const stale of ['exit', 'error']) rmSync(join(this.#root, service, `${name}.${stale}`), { force: true });
+      const launch = isKept ? ['systemctl', 'start', unit] : ['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'];
+      const { code, stderr } = await outputOf(launch, 10 * MINUTE);
+      if (code === 0) return;
+      throw new Error(`container ${name} cannot start: ${launchErrorOf(`${stderr}\n${this.#read(service, `${name}.error`) ?? ''}`)}`);
+    } finally {
+      this.#restarting.delete(unit);
+    }
   }
 
   #stateOf(service: string, { name, check }: Plan['containers'][number], unit: Unit): ContainerStatus['state'] {
-    if (unit['LoadState'] !== 'loaded') {
+    if (hasEnded(unit)) {
       const exit = this.#read(service, `${name}.exit`);
       return exit === undefined ? 'waiting' : exit === 'exited 0' ? 'completed' : 'failed';
     }

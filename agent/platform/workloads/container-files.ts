@@ -19,6 +19,14 @@ export const containerUnit = (service: string, container: string): string => `ro
 
 export const bindTo = (unit: string | undefined): readonly string[] => (unit === undefined ? [] : [`BindsTo=${unit}`, `After=${unit}`]);
 
+/** Takes the output of `systemctl show`. An ended unit stays loaded while another is ordered after it. */
+export function hasEnded({ LoadState, SubState, Job = '' }: Readonly<Partial<Record<string, string>>>): boolean {
+  return LoadState !== 'loaded' || ((SubState === 'dead' || SubState === 'failed') && Job === '');
+}
+
+/** The last line that is neither a warning of Podman nor systemd's advice. */
+export const launchErrorOf = (output: string): string => output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
+
 /** What a later agent needs to know of a running service. */
 export interface Plan {
   readonly containers: readonly {
@@ -94,7 +102,7 @@ exec >/dev/null 2>&1
 if [ "$1" = down ]; then ${network.down}; rm -rf ${CONTAINER_DATA}/.files/${service}; exit 0; fi
 fail() { printf %s "$1" >failure; exit 0; }
 now() { cut -d. -f1 /proc/uptime; }
-is_over() { [ -e "$1.exit" ] && [ "$(systemctl show --value -p LoadState "robonet-container-${service}.$1.service")" != loaded ]; }
+is_over() { [ -e "$1.exit" ] && systemctl show --value -p SubState,Job "robonet-container-${service}.$1.service" | tr -d '\\n' | grep -qx 'dead\\|failed'; }
 await_healthy() {
   echo "waiting for container $1 to become healthy" >waiting; end=$(($(now) + $2))
   until sh "./$1.sh" check; do

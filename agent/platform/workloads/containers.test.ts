@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { containerArguments, quoted, resolverOf } from './container-arguments.ts';
-import { serviceFiles } from './container-files.ts';
+import { hasEnded, launchErrorOf, serviceFiles } from './container-files.ts';
 import { isInTheWay, listenersIn, whyUnreachable } from './listening.ts';
 import { containerGrants, containerSpec, isBoundToNode, startOrder } from '../container-spec.ts';
 
@@ -88,4 +88,16 @@ test.each([
 ])('a listener at %s takes the port at %s: %s', (socket, address, isTaken) => {
   const [listener] = listenersIn(`   0: ${socket}:0035 00000000:0000 07 0\n`, 'udp');
   expect(isInTheWay(listener, { port: 53, protocol: 'udp', address })).toBe(isTaken);
+});
+
+test.each([
+  [{ LoadState: 'not-found', SubState: 'dead' }, true],
+  [{ LoadState: 'loaded', SubState: 'dead', Job: '' }, true],
+  [{ LoadState: 'loaded', SubState: 'failed', Job: '' }, true],
+  [{ LoadState: 'loaded', SubState: 'dead', Job: '12' }, false],
+  [{ LoadState: 'loaded', SubState: 'auto-restart', Job: '' }, false],
+])('the unit %j has ended: %s', (unit, expected) => expect(hasEnded(unit)).toBe(expected));
+
+test('a warning does not hide why a container cannot start', () => {
+  expect(launchErrorOf('Error: no space\ntime="1" level=warning msg="cgroups"\nSee "systemctl status"\n')).toBe('Error: no space');
 });

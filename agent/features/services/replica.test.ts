@@ -1,0 +1,20 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Replica } from './replica.ts';
+
+test('a restart that somebody asked for is no failure', async () => {
+  let running = { version: '1', pid: 8, restarts: 1, exit: '', unready: undefined };
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, { supervisor: { inspect: async () => running }, signal: stopped.signal });
+  await vi.waitFor(() => expect(replica.status.restarts).toBe(1));
+
+  const restart = Promise.withResolvers();
+  running = { ...running, unready: 'container db is starting' };
+  const restarted = replica.expectRestart(restart.promise);
+  await vi.waitFor(() => expect(replica.status).toMatchObject({ state: 'starting', detail: 'container db is starting' }));
+  running = { ...running, pid: 7, restarts: 0 };
+  restart.resolve();
+  await restarted;
+  await vi.waitFor(() => expect(replica.status.detail).toBe('container db is starting'));
+  expect(replica.status).toMatchObject({ state: 'starting', failures: 0, earlyFailures: 0 });
+});
