@@ -10,6 +10,7 @@ const MEMBERSHIP_EVENT = /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADE
 interface Snapshot {
   readonly at: number;
   readonly self: NodeView;
+  readonly isRefused: boolean;
   readonly all: readonly NodeView[];
   readonly byAid: ReadonlyMap<string, NodeView>;
 }
@@ -25,6 +26,11 @@ export class Members {
 
   self(): NodeView {
     return this.#current().self;
+  }
+
+  /** The mesh refuses this node, as after a ban, so what it knows of the mesh is outdated. */
+  isRefused(): boolean {
+    return this.#current().isRefused;
   }
 
   /** All members, this node included. A node without a mesh lists only itself. */
@@ -59,7 +65,7 @@ export class Members {
     if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
       const status = this.#node.status();
       const all = membersOf(status);
-      this.#snapshot = { at, self: status.self, all, byAid: new Map(all.map((node) => [node.aid, node])) };
+      this.#snapshot = { at, self: status.self, isRefused: status.state === 'refused', all, byAid: new Map(all.map((node) => [node.aid, node])) };
     }
     return this.#snapshot;
   }

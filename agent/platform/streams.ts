@@ -111,8 +111,7 @@ export class PeerStreams {
         },
       };
       const serve = async (): Promise<void> => send(stream, spec.output, (await route.invoke(validate(spec.input, input), context)) as AsyncIterable<unknown>);
-      if (principal.key === undefined) return serve();
-      // Revoking closes an operator's own connections, but not what they opened through a member's socket.
+      // Closing the connections of a revoked operator or a removed node is not enough: a stream waits for its peer to return.
       const { promise: revoked, reject } = Promise.withResolvers<never>();
       const stopWatching = this.#authority.watch(principal, (reason) => reject(new Fault('RN-MESH-131', reason)));
       await Promise.race([serve(), revoked]).finally(stopWatching);

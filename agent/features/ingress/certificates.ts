@@ -14,6 +14,14 @@ interface Loaded {
   readonly source: string;
   readonly context: SecureContext;
   readonly expiresAt: number;
+  readonly uncovered: readonly string[];
+}
+
+/** Public authorities sign no `.local` name, so a name with domains needs only those. */
+export function uncoveredHosts(certificate: X509Certificate, publication: Pick<Publication, 'name' | 'domains'>): readonly string[] {
+  const isCovered = (host: string): boolean => certificate.checkHost(host) !== undefined;
+  if (publication.domains.length > 0) return publication.domains.filter((host) => !isCovered(host));
+  return hostsOf(publication).some(isCovered) ? [] : hostsOf(publication);
 }
 
 export class Certificates {
@@ -52,6 +60,10 @@ export class Certificates {
     return this.#loaded.get(name)?.expiresAt;
   }
 
+  uncoveredHostsOf(name: string): readonly string[] {
+    return this.#loaded.get(name)?.uncovered ?? [];
+  }
+
   /** What a client must trust. */
   async authorityOf(name: string): Promise<string> {
     return `${(await this.#read(name)).match(CERTIFICATE)?.at(-1) ?? ''}\n`;
@@ -82,6 +94,7 @@ export class Certificates {
     const first = new X509Certificate(pem);
     const isAuthority = first.ca && first.subjectAltName === undefined;
     const pair = isAuthority ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, now) : { cert: pem, key: pem };
-    this.#loaded.set(publication.name, { source, context: createSecureContext(pair), expiresAt: first.validToDate.getTime() });
+    const uncovered = isAuthority ? [] : uncoveredHosts(first, publication);
+    this.#loaded.set(publication.name, { source, context: createSecureContext(pair), expiresAt: first.validToDate.getTime(), uncovered });
   }
 }

@@ -89,6 +89,7 @@ export const contract = {
     NAME_UNSERVED: 'no node can answer for a published name or hold its floating address',
     BACKEND_UNREACHABLE: 'a proxy cannot connect to any backend of a name, although they count as healthy',
     PROXY_LIMITED: 'a node cannot open a port, read a certificate or hold an address; other nodes serve that name',
+    CERTIFICATE_MISMATCH: 'the certificate of a published name is for other hosts',
     CERTIFICATE_EXPIRING: 'the certificate of a published name expires within three weeks',
     ADDRESS_MOVED: 'this node took or gave up a floating address',
   },

@@ -49,6 +49,11 @@ export class Directory {
     return [...this.services, ...added].filter(({ name }, index, all) => all.findIndex((other) => other.name === name) === index);
   }
 
+  /** A name from `name add` whose nodes have all been removed. */
+  isOrphaned({ service, backends }: Publication): boolean {
+    return service === null && backends.every(({ node }) => this.#platform.members.get(node) === undefined);
+  }
+
   /** The online proxies. */
   online(): readonly (Candidate & { readonly obstacles: Obstacles })[] {
     const stored = new Map(this.proxies.local.list('').entries.map(({ key, value }) => [key, value.obstacles]));

@@ -54,9 +54,10 @@ export class Gateway {
     return this.#platform.config.read(contract.settings).dns && this.isProxy();
   }
 
-  /** A laptop that sleeps opens no port unless it runs a replica or has a name. */
+  /** A laptop that sleeps opens no port unless it runs a replica or has a name. A node that the mesh refuses has outdated routes. */
   isProxy(all = this.#directory.publications()): boolean {
     const { members, config } = this.#platform;
+    if (members.isRefused()) return false;
     const { aid, access, capabilities } = members.self();
     const hasWork = this.#directory.occupied.length > 0 || all.some(({ backends }) => backends.some(({ node }) => node === aid));
     return config.read(contract.settings).proxy && access?.rights.host === true && (capabilities?.sleeps !== true || hasWork);

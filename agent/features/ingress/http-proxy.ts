@@ -14,6 +14,8 @@ const FORWARDING = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/;
 const FRAMING = new Set(['host', 'content-length', 'transfer-encoding']);
 const TRANSFER_ENCODING = /^transfer-encoding$/;
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
+/** A client that has closed its side may still be reading, as `nc` does, or be gone. */
+const HALF_CLOSED_IDLE_MS = 10_000;
 
 type Refuse = (status: number, text: string) => void;
 
@@ -34,6 +36,7 @@ export class HttpProxy {
       maxHeaderSize: LIMITS.headerBytesMax,
       shouldUpgradeCallback,
     });
+    Object.assign(this.#server, { httpAllowHalfOpen: true });
     this.#server.on('request', (request, response) => this.#onRequest(request, response));
     this.#server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket as Socket, head));
     // Starts the checks of `headersTimeout`. The connections come from other listeners.
@@ -42,6 +45,7 @@ export class HttpProxy {
 
   accept(socket: Socket): void {
     collectBuffersEarly();
+    socket.once('end', () => socket.setTimeout(HALF_CLOSED_IDLE_MS));
     this.#server.emit('connection', socket);
   }
 

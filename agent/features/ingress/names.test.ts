@@ -5,6 +5,7 @@ import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
+import { uncoveredHosts } from './certificates.ts';
 import { answerQuery } from './dns.ts';
 import { isReserved } from './networks.ts';
 import { Responder, TICK_MS } from './responder.ts';
@@ -80,6 +81,14 @@ test("the mesh's certificate vouches only for its own names", async () => {
   expect(new X509Certificate(cert).ca).toBe(true);
   expect(await verdict(NAME)).toBe('trusted');
   expect(await verdict('printer.local')).toContain('permitted subtree violation');
+});
+
+test("an owner's certificate must cover each domain, or else one of the name's hosts", () => {
+  const { cert, key } = constrainedAuthority([NAME]);
+  const uncovered = (host, domains) => uncoveredHosts(new X509Certificate(issueCertificate(cert + key, [host], Date.now()).cert), { name: 'web', domains });
+  expect(uncovered(NAME, [])).toEqual([]);
+  expect(uncovered('other.example', [])).toEqual([NAME, 'web.internal']);
+  expect(uncovered('*.home.example', ['web.home.example', 'web.example'])).toEqual(['web.example']);
 });
 
 test('the first and last address of a network cannot float', () => {

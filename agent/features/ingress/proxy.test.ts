@@ -148,6 +148,13 @@ test('a GET keeps its end-to-end headers in both directions, and a truncated res
   await expect(ask({ path: '/cut' })).rejects.toThrow(/aborted|hang up/);
 });
 
+test('a client that closes its side after the request gets the answer', async () => {
+  const { port } = await proxyFor([createServer((got, response) => void text(got).then((body) => response.end(`ok${body}`)))]);
+  const send = (method, rest) => text(connect(port, '127.0.0.1').end(`${method} / HTTP/1.1\r\nHost: web.local\r\n${rest}`));
+  expect(await send('GET', '\r\n')).toMatch(/\r\nok$/);
+  expect(await send('POST', 'Content-Length: 1\r\n\r\n!')).toMatch(/\r\nok!$/);
+});
+
 test('control characters in a request reach no backend', async () => {
   const backend = rawBackend(() => OK);
   const { port } = await proxyFor([backend]);

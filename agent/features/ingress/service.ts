@@ -43,9 +43,10 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.dependants': (holder) =>
         directory.added.local
           .list('')
-          .entries.filter(({ value }) => dependsOn(value.author, holder))
+          .entries.filter(({ value }) => dependsOn(value.author, holder) || value.on.every((node) => node === holder.node))
           .map(({ key, value }) => {
-            const nodes = value.on.map((node) => ` --on ${gateway.networks.nameOf(node)}`).join('');
+            const staying = value.on.filter((node) => node !== holder.node);
+            const nodes = staying.map((node) => ` --on ${gateway.networks.nameOf(node)}`).join('') || ' --on NODE';
             return { what: `name ${key}`, ends: true, next: `robonet name add ${key} --port ${String(value.port)}${nodes}` };
           }),
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {

@@ -17,7 +17,9 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
       hosts: [...hostsOf(publication)],
       links: linksOf(publication, gateway.certificates.isOn(publication)),
       node: node === undefined ? null : gateway.networks.nameOf(node),
-      problems: [...problemsOf(publication, directory, gateway), ...unreachable(publication, gateway)].map(({ text }) => text),
+      problems: [...problemsOf(publication, directory, gateway), ...unreachable(publication, gateway), ...uncovered(publication, gateway)].map(
+        ({ text }) => text,
+      ),
     };
   });
 }
@@ -45,8 +47,16 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
     if (why !== undefined)
       problems.push({ code: 'PROXY_LIMITED', severity: 'notice', subject: name, text: `it does not answer for ${name}.local: ${why}`, next });
   }
-  problems.push(...gateway.served.flatMap((each) => unreachable(each, gateway)));
+  problems.push(...gateway.served.flatMap((each) => [...unreachable(each, gateway), ...uncovered(each, gateway)]));
   return [...problems, ...(directory.own === undefined ? [] : directory.publications().flatMap((each) => problemsOf(each, directory, gateway)))];
+}
+
+function uncovered({ name }: Publication, gateway: Gateway): Problem[] {
+  const hosts = gateway.certificates.uncoveredHostsOf(name);
+  if (hosts.length === 0) return [];
+  const text = `the certificate of ${name} is not valid for ${hosts.join(', ')}`;
+  const next = `Store one that is as the secret ${certificateSecret(name)}, or add its host with --domain.`;
+  return [{ code: 'CERTIFICATE_MISMATCH', severity: 'warning', scope: 'mesh', subject: name, text, next }];
 }
 
 function unreachable({ name, service }: Publication, gateway: Gateway): Problem[] {
@@ -70,7 +80,9 @@ function problemsOf(publication: Publication, directory: Directory, gateway: Gat
       .join('; ') || 'its nodes are offline';
   const holder = gateway.names.holderOf(`${name}.local`);
   if (holder !== undefined) add('NAME_CONFLICT', `${name}.local is taken by the device at ${holder}`, 'Rename that device, or publish under another name.');
-  if (directory.candidates(publication).length === 0)
+  if (directory.isOrphaned(publication))
+    add('NAME_UNSERVED', `${name}.local is off: its nodes are no longer members`, `Add it again on another node, or run \`robonet name remove ${name}\`.`);
+  else if (directory.candidates(publication).length === 0)
     add('NAME_UNSERVED', `no node answers for ${name}.local (${reasons(name)})`, 'Remove the cause on one node.');
   else if (service === null && backends[0]?.state === 'failing')
     add('NAME_UNSERVED', `${name}.local is off: ${backends[0].detail}`, `Or run \`robonet name remove ${name}\`.`);
