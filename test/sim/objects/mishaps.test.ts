@@ -210,6 +210,17 @@ test("a revert keeps an operator's versions whose signature has not arrived, and
   for (const name of ['late', 'kept', 'overwritten', 'purged']) expect(await read(a, name)).toBe('good');
 });
 
+test("a revert keeps an operator's purge whose signature has not arrived, and accepts a late one", async () => {
+  const [a, b] = await mesh(true, true);
+  const [kept, late] = [await put(a, 'kept', 'good'), await put(a, 'late', 'good')];
+  await world.finish(b.node.unlocked.writer.purge([kept.id, late.id], { author: { name: 'kim', operator: 'kim' } }));
+  const { log, database } = a.node.unlocked;
+  await world.finish(database.commit(() => log.apply(log.read(late.id), { kind: 'push', from: b.id, operator: 'kim' })));
+  const plan = (includeUnverified) => world.finish(planRevert(a.node.unlocked, b.id, 0, includeUnverified));
+  expect(await plan(false)).toEqual({ reversals: [], skips: [{ name: 'kept', reason: expect.stringContaining('kim') }] });
+  expect((await plan(true)).reversals).toMatchObject([{ name: 'kept', restore: { id: kept.id } }]);
+});
+
 test('the journal reader reports any damage, and returns every frame that it did not touch', () => {
   const rng = createRng('journal');
   const below = (bound) => Math.floor(rng.next() * bound);

@@ -12,7 +12,13 @@ export type Claim = [record: string, chunk: string];
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 
 /** Who purged a version. A holder believes the node only if it heard from that node itself. */
-const purge = z.object({ node: z.string().max(64), author: z.string().max(200).optional(), via: z.enum(['s3', 'undo']).optional(), at: z.number() });
+const purge = z.object({
+  node: z.string().max(64),
+  author: z.string().max(200).optional(),
+  statedOperator: z.string().max(200).optional(),
+  via: z.enum(['s3', 'undo']).optional(),
+  at: z.number(),
+});
 export type Purge = z.infer<typeof purge>;
 
 /** An encrypted version, or its tombstone. `hidden` is the version that a tombstone hides, while the sender has it in its trash. */

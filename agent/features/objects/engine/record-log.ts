@@ -156,6 +156,7 @@ export class RecordLog {
     const { id, by } = record;
     const wasFreedHere = source.kind === 'journal' && record.hidden === undefined;
     if (known?.purged === 1) {
+      if (source.operator !== undefined) this.#trash.confirmOperator(id, writerOf(source.from), source.operator);
       if (!wasFreedHere || !this.#trash.has(id)) return 'known';
       this.free(id);
       return 'added';
@@ -175,7 +176,7 @@ export class RecordLog {
     const isPurge = by !== undefined || entry?.isCurrent === true;
     const origin = source.kind === 'push' || by === undefined ? writerOf(source.from) : by.node;
     const at = source.kind === 'own' || source.kind === 'push' ? this.#env.now() : this.#plausible(by?.at ?? this.#env.now(), source);
-    const purge = isPurge ? { node: origin, author: by?.author, via: by?.via, at } : undefined;
+    const purge = isPurge ? { node: origin, author: by?.author, statedOperator: by?.statedOperator, via: by?.via, at } : undefined;
     this.#trash.add({ seq, id, body, version, purge, operator: source.operator, retiredSince });
     if (isPurge && version !== undefined)
       this.#announce({ kind: 'purged', target: { ...version, isCurrent: entry?.isCurrent === true }, source, origin, author: by?.author, via: by?.via });

@@ -29,7 +29,8 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
     (entry.origin ?? entry.writer) === suspect && (entry.receivedAt ?? entry.time) >= since && entry.operator === undefined && !isOwnRevert(entry);
   const isWritten = (entry: Entry): boolean => isUnsigned(entry) && (includeUnverified || entry.statedOperator === undefined);
   // A tombstone without a purge may be a forged expiry, so those versions can be restored too.
-  const isPurged = ({ purge, purgeOperator }: TrashEntry): boolean => purge?.node === suspect && purge.at >= since && purgeOperator === undefined;
+  const isUnsignedPurge = ({ purge, purgeOperator }: TrashEntry): boolean => purge?.node === suspect && purge.at >= since && purgeOperator === undefined;
+  const isPurged = (entry: TrashEntry): boolean => isUnsignedPurge(entry) && (includeUnverified || entry.purge?.statedOperator === undefined);
   const names = new Set<string>();
   const scan = async <Item extends Entry>(read: (seq: number) => Item[], isChanged: (item: Item) => boolean): Promise<void> => {
     for (let items = read(0); items.length > 0; items = read(items.at(-1)?.seq ?? 0)) {
@@ -38,11 +39,14 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
     }
   };
   await scan((seq) => catalog.since(seq, ENTRIES_PER_STEP), isUnsigned);
-  await scan((seq) => trash.since(seq, ENTRIES_PER_STEP), isPurged);
+  await scan((seq) => trash.since(seq, ENTRIES_PER_STEP), isUnsignedPurge);
   const plan: RevertPlan = { reversals: [], skips: [] };
   for (const name of [...names].sort()) {
     const live = catalog.versions(name);
-    const hidden = trash.versions(name).filter((entry) => isPurged(entry) || entry.purge === undefined);
+    const trashed = trash.versions(name);
+    const stated = trashed.find((entry) => isUnsignedPurge(entry) && !isPurged(entry))?.purge?.statedOperator;
+    if (stated !== undefined) plan.skips.push({ name, reason: `the node states that ${stated} asked for its purge; if that is false, add --unverified` });
+    const hidden = trashed.filter((entry) => isPurged(entry) || entry.purge === undefined);
     const all = [...live, ...hidden].sort((a, b) => (isLater(a, b) ? -1 : 1));
     const [current, before] = [live[0], all.find((entry) => !isWritten(entry))];
     if (current !== undefined && current === before) {

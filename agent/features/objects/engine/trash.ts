@@ -104,6 +104,12 @@ export class Trash {
     this.#database.run('UPDATE trash SET name = ?, time = ?, size = ?, summary = ? WHERE id = ?', name, time, size, JSON.stringify(version), id);
   }
 
+  /** Notes a signature that arrived after its purge. */
+  confirmOperator(id: string, origin: string, operator: string): void {
+    const purge = this.byId(id)?.purge;
+    if (purge?.node === origin && purge.statedOperator === operator) this.#database.run('UPDATE trash SET operator = ? WHERE id = ?', operator, id);
+  }
+
   remove(id: string): void {
     this.#database.run('DELETE FROM trash WHERE id = ?', id);
   }

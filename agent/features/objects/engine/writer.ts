@@ -133,7 +133,7 @@ export class Writer {
   async purge(ids: readonly string[], { acceptRisk = false, author }: WriteOptions = {}): Promise<void> {
     const { env, keys } = this.#context;
     const needed = await this.#admit('writable', acceptRisk);
-    const by = { node: writerOf(env.self), author: author?.name, via: author?.via, at: env.now() };
+    const by = { node: writerOf(env.self), author: author?.name, statedOperator: author?.operator, via: author?.via, at: env.now() };
     for (const batch of batchesOf(ids, CLAIMS_PER_REQUEST)) {
       const records = batch.map((id) => ({ ...keys.root.purgeRecord(id), by }));
       await this.#publish(records, needed, author);
