@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { ResponseWriter } from './responses-api.ts';
 
 const models = [{ name: 'big', remote_host: 'https://cloud.invalid' }, { name: 'bge' }, { name: 'small' }];
 const chats = [];
@@ -118,4 +119,11 @@ test('responses are plain or streamed, with tools', async () => {
   expect((await openai.responses.stream(request).finalResponse()).output).toMatchObject(output);
   expect((await openai.responses.create(request)).output_text).toBe('The sky');
   await expect(openai.responses.create({ ...request, previous_response_id: 'resp_1' })).rejects.toThrow('not stored');
+});
+
+test('the item of a response that the token limit cut off is incomplete', () => {
+  const call = { id: 'c1', function: { name: 'note', arguments: '{"te' } };
+  const statuses = (toolCalls) => new ResponseWriter({}, 0).whole({ text: 'The', toolCalls, finishReason: 'length' }).output.map(({ status }) => status);
+  expect(statuses([])).toEqual(['incomplete']);
+  expect(statuses([call, call])).toEqual(['completed', 'completed', 'incomplete']);
 });

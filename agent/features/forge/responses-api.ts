@@ -117,21 +117,23 @@ export class ResponseWriter {
     return [...events, { type: `${textEvent}.delta`, ...place, delta, logprobs: [] }];
   }
 
-  #close(): ResponseEvent[] {
+  #close(status = 'completed'): ResponseEvent[] {
     if (this.#open === undefined) return [];
     const { place, item, textPart, partEvent, textEvent } = this.#shape(this.#open);
     this.#open = undefined;
     return [
       { type: `${textEvent}.done`, ...place, text: textPart.text, logprobs: [] },
       { type: `${partEvent}.done`, ...place, part: textPart },
-      this.#finished(item([textPart], 'completed')),
+      this.#finished(item([textPart], status)),
     ];
   }
 
   #end({ toolCalls, finishReason, model, promptTokens, completionTokens }: Answer): ResponseEvent[] {
-    const events = this.#close();
-    for (const { id, function: call } of toolCalls) {
-      const item = { id: idOf('fc'), type: 'function_call', status: 'completed', call_id: id, ...call };
+    const status = finishReason === 'length' ? 'incomplete' : 'completed';
+    // A limit cuts off only the last item.
+    const events = this.#close(toolCalls.length === 0 ? status : 'completed');
+    for (const [index, { id, function: call }] of toolCalls.entries()) {
+      const item = { id: idOf('fc'), type: 'function_call', status: index === toolCalls.length - 1 ? status : 'completed', call_id: id, ...call };
       const place = { item_id: item.id, output_index: this.#output.length };
       events.push(
         { type: 'response.output_item.added', output_index: place.output_index, item: { ...item, status: 'in_progress', arguments: '' } },
@@ -140,7 +142,6 @@ export class ResponseWriter {
         this.#finished(item),
       );
     }
-    const status = finishReason === 'length' ? 'incomplete' : 'completed';
     const usage = {
       input_tokens: promptTokens,
       output_tokens: completionTokens,
