@@ -1,13 +1,12 @@
 /** The disk under a backup folder: whether it is mounted, and that one run at a time writes to it. */
-import { once } from 'node:events';
 import { readFile, realpath, stat } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { dirname, sep } from 'node:path';
 import { localFault } from '#agent/features/objects/transfer.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ifExists } from './backup-folder.ts';
 import { diskRefusalOf } from '#core/node/disk.ts';
+import { tryLock } from '#core/node/process-lock.ts';
 import { errors } from './errors.ts';
 
 /** By convention, only mount points are in these folders. */
@@ -68,16 +67,11 @@ function mountPointsOf(fstab: string): string[] {
   });
 }
 
-/** The lock is a socket name, so it needs no space and ends with its process. Only Linux and Windows have such names. */
 export async function lockFolder(path: string): Promise<() => void> {
   const { dev, ino } = await stat(path, { bigint: true });
-  const prefix = ({ linux: '\0', win32: '\\\\.\\pipe\\' } as Partial<Record<string, string>>)[process.platform];
-  if (prefix === undefined) return () => undefined;
-  const server = createServer((socket) => socket.destroy()).unref();
-  await once(server.listen(`${prefix}robonet-backup-${dev}-${ino}`), 'listening').catch((error: NodeJS.ErrnoException) => {
-    throw error.code === 'EADDRINUSE' ? new Fault(errors['RN-BACKUP-003'], `another backup is writing to ${path}`) : error;
-  });
-  return () => void server.close();
+  const release = await tryLock(`backup-${dev}-${ino}`);
+  if (release === undefined) throw new Fault(errors['RN-BACKUP-003'], `another backup is writing to ${path}`);
+  return release;
 }
 
 /** An error of the backup's disk ends the run, because it would repeat for every object. */

@@ -1,10 +1,12 @@
 /** Writes objects below a local folder. No stored name or link makes it write anywhere else. */
 import { constants } from 'node:fs';
-import { chmod, lutimes, mkdir, open, rename, rm, symlink, utimes } from 'node:fs/promises';
+import { chmod, lutimes, mkdir, open, rename, rm, stat, symlink, utimes } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { tryLock } from '#core/node/process-lock.ts';
 import type { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
@@ -18,6 +20,7 @@ const FILE_MODE_BITS = 0o777;
 const FOLDER_MODE_BITS = 0o3777;
 const LINK_BYTES_MAX = 4_095;
 const FILE_NAME_BYTES_MAX = 255;
+const LOCK_RETRY_MS = 50;
 
 /** Refuses a name that would lead outside the target folder. */
 export function safeParts(relative: string): string[] {
@@ -108,8 +111,16 @@ interface Download {
   readonly beforeReplacing: () => Promise<void>;
 }
 
+/** Waits while another command downloads the same version into that folder, because both would use one partial file. */
+export async function download(object: ObjectInfo, path: string, options: Download): Promise<void> {
+  const { dev, ino } = await stat(bytesOf(dirname(path)), { bigint: true });
+  let release;
+  while ((release = await tryLock(`download-${dev}-${ino}-${object.version}`)) === undefined) await sleep(LOCK_RETRY_MS, undefined, { signal: options.signal });
+  await downloadLocked(object, path, options).finally(release);
+}
+
 /** Appends to what an earlier attempt at the same version has left, and renames the file when it is complete. */
-export async function download(object: ObjectInfo, path: string, { client, signal, advance, beforeReplacing }: Download): Promise<void> {
+async function downloadLocked(object: ObjectInfo, path: string, { client, signal, advance, beforeReplacing }: Download): Promise<void> {
   const { name, version, size } = object;
   const partial = bytesOf(join(dirname(path), `.robonet-${version}.part`));
   if (isLink(object)) {
@@ -129,7 +140,7 @@ export async function download(object: ObjectInfo, path: string, { client, signa
     if ((await file.stat()).size > size) await file.truncate();
     const offset = (await file.stat()).size;
     advance(offset);
-    // Writes by position, because another command may be downloading the same version into this file.
+    // Writes by position, because on a system without locks another command may be writing to this file.
     const fill = async (start: number, end: number, count: Advance): Promise<void> => {
       let position = start;
       for await (const piece of client.stream('objects.get', { name, version, offset: start, length: end - start }, { signal })) {

@@ -172,10 +172,12 @@ test('a local file that was edited without a change of its date is kept', async 
   expect(sh('cat tagged/a.local-*')).toBe('photo\ncaption\n');
 });
 
-test('two downloads to one path at once leave the right content', async () => {
-  sh('head -c 3000000 /dev/urandom > film');
+test('two downloads to one path at once both succeed, with the right content and date', async () => {
+  sh('head -c 3000000 /dev/urandom > film; touch -d 2020-01-01 film');
   await store('put', path('film'));
-  await Promise.all([1, 2].map(() => store('get', 'film', path('film-copy'))));
+  const runs = await Promise.all([1, 2].map(() => store('get', 'film', path('film-copy'))));
+  expect(runs.map(({ code }) => code)).toEqual([0, 0]);
+  expect(statSync(path('film-copy')).mtimeMs).toBe(statSync(path('film')).mtimeMs);
   expect(readFileSync(path('film-copy')).equals(readFileSync(path('film')))).toBe(true);
 });
 
