@@ -48,7 +48,10 @@ export class Nodes {
   obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     const holder = this.#volumes.holderOf(name, spec);
     const pinned = holder?.canMove === false && holder.node !== node.aid ? [`a local volume pins the service to ${this.nameOf(holder.node)}`] : [];
-    return [...this.#eligibility(node, spec).obstacles, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec), ...pinned];
+    // A hot or nearly full node is better than an empty folder on another.
+    const tolerated: readonly string[] = this.#runsWithData(node.aid, name) ? node.conditions.map(({ kind }) => kind) : [];
+    const misses = this.#eligibility(node, spec).obstacles.filter((miss) => !tolerated.includes(miss));
+    return [...misses, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec), ...pinned];
   }
 
   /** For the volumes feature, which chooses the holder and the standbys from it. */
@@ -99,6 +102,11 @@ export class Nodes {
     const gone = spec.on.filter((id) => !this.#platform.members.list().some(({ aid }) => aid === id));
     reasons.push(...gone.map((id) => `${this.nameOf(id)}: named by --on, but no longer a member`));
     return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
+  }
+
+  #runsWithData(node: string, name: string): boolean {
+    const isPlaced = this.#records.placementOf(name).replicas.some((replica) => replica.node === node);
+    return isPlaced && this.#records.foldersOn(node).some((folder) => folder.name === name);
   }
 
   #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {
