@@ -59,6 +59,8 @@ export interface NameType {
   aliases?(name: string): readonly string[];
   /** Every name has this form, so no other word makes it load the list. */
   readonly form?: RegExp;
+  /** Names may differ only in letter case or punctuation, so one that is typed with punctuation must match exactly. */
+  readonly isExact?: true;
   /** A word of this form is a name even if it is not listed. */
   readonly unlisted?: RegExp;
   /** A name wins over a built-in word: a workflow may be called "backup". */

@@ -2,7 +2,11 @@
 import { counted, listing } from '#agent/platform/answers.ts';
 import { frame, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
-const KEY: NameType = { nouns: 'key', list: async (api) => (await api.call('kv.list', { local: true })).entries.map(({ key }) => key) };
+const KEY: NameType = {
+  isExact: true,
+  nouns: 'key',
+  list: async (api) => (await api.call('kv.list', { local: true })).entries.map(({ key }) => key),
+};
 const KV = 'kv, kv store, key-value, key-value store, key value store, key value, key/value, key/value store';
 const key = { type: KEY, isRequired: true, after: 'key, kv get, kv put, kv set' } as const;
 

@@ -322,5 +322,8 @@ function namesFor(gram: Gram, type: NameType, list: readonly string[]): readonly
     indexes.set(list, index);
   }
   const [said = '', typed = ''] = (gram.forms ??= [gram.text, gram.typed].map(spokenForm));
-  return index.get(said) ?? index.get(typed);
+  const alike = index.get(said) ?? index.get(typed);
+  if (type.isExact !== true || !/[./_:-]/.test(gram.typed)) return alike;
+  const exact = alike?.filter((name) => [name, `${name}/`, ...(type.aliases?.(name) ?? [])].includes(gram.typed));
+  return exact?.length === 0 ? undefined : exact;
 }

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
+import { pastAnswer } from '#agent/features/services/past-answer.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { blindSentences, verdictOf } from '#test/kit/blind-sentences.ts';
@@ -184,6 +185,21 @@ describe('an outage', () => {
   test('is not reported on the word of a node that was cut off itself', () => {
     const brief = [event(0, 'a', 'nas', 'down'), event(3, 'a', 'nas', 'up'), event(4, 'nas', 'b', 'down'), event(5, 'nas', 'b', 'up')];
     expect(ask({ lines: brief }, 'a')).toMatch(/^nas was offline for 3\S* ?s from [^.]*14:30\.$/);
+  });
+
+  test('counts for the services that the node had', () => {
+    const placed = (seconds, node) => ({ at: NOW + seconds * 1_000, code: 'SERVICE_PLACED', text: `service web is placed on ${node} (4a56dea)` });
+    const about = (hosts, earlier = [], later = []) =>
+      pastAnswer(
+        { lines: [...lines, ...later], truncated: false, unreachable: [] },
+        { name: 'web', range: rangeOf('today', NOW) },
+        { earlier, hosts, self: 'a' },
+      ).text;
+    expect(about(['nas'])).toMatch(/^web may have been down with its node: nas was offline for 2/);
+    expect(about(['a'], [placed(-90_000, 'nas')], [placed(30, 'a')])).toContain('nas was offline');
+    expect(about(['a'], [], [placed(30, 'a')])).toContain('nas was offline');
+    expect(about(['a'])).toBe('No problem of web is recorded today.');
+    expect(about(['nas'], [placed(-90_000, 'a')], [placed(300, 'nas')])).toBe('No problem of web is recorded today.');
   });
 
   test('is unknown where records are missing', () => {

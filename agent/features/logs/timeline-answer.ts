@@ -40,7 +40,7 @@ interface Background {
 const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
 
 /** A node that was cut off reports all others as down. The larger side is believed, and between equal sides that of `self`. */
-function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
+export function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
   const outages: Outage[] = [];
   for (const line of lines) {
     const [, node, state] = line.code?.startsWith('MEMBER_') === true ? (/^(.+?) is (down|stopped|up):/.exec(textOf(line)) ?? []) : [];
@@ -60,7 +60,7 @@ function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
   return outages.filter((outage) => !isContradicted(outage));
 }
 
-function episodeWords({ node, from, to, wasStopped }: Outage): string {
+export function episodeWords({ node, from, to, wasStopped }: Outage): string {
   const state = wasStopped ? 'stopped' : 'offline';
   return to === undefined
     ? `${node} was ${state} from ${momentWords(from)}, with no return in this period`

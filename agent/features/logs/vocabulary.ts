@@ -46,8 +46,9 @@ function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]
   const count = `${truncated ? 'More than ' : ''}${counted(lines.length, 'line')}`;
   return {
     text:
-      (last === undefined ? `The agents' logs have no line ${what}.` : `${count} ${what}; the latest is from ${last.node}: ${last.text}.`) +
-      unknownFor(unreachable),
+      (last === undefined
+        ? `The agents' logs${unreachable.length === 0 ? '' : ' that could be read'} have no line ${what}.`
+        : `${count} ${what}; the latest is from ${last.node}: ${last.text}.`) + unknownFor(unreachable),
     rows: lines.map(({ at, node, level, text }) => ({ time: formatLocal(at).slice(0, 19), node, level, text })),
   };
 }

@@ -11,15 +11,17 @@ import { redundancy, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 const FILE: NameType = {
   nouns: 'file, object, stored file, stored object, document',
   list: async (api) => (await api.call('objects.list', {})).objects.map(({ name }) => name),
+  isExact: true,
   aliases: (name) => [name.replace(/.*\//, ''), name.replace(/.*\//, '').replace(/\.\w+$/, '')],
   unlisted: /^[^/.].*(\/\w|\.(?!(local|internal|service)$)[a-z])/,
 };
 /** Without the word "store", only the whole name of a stored file is deleted: any other may be a local file. */
-const STORED_FILE: NameType = { nouns: FILE.nouns, list: (api) => FILE.list(api) };
+const STORED_FILE: NameType = { nouns: FILE.nouns, list: (api) => FILE.list(api), isExact: true };
 const LOCAL_PATH: NameType = { nouns: 'file, folder, directory', list: () => Promise.resolve([]), unlisted: /[/.]\w/ };
 const FOLDER: NameType = {
   nouns: 'folder, directory, bucket',
   list: async (api) => (await api.call('objects.list', { delimiter: '/' })).folders.map((folder) => folder.slice(0, -1)),
+  isExact: true,
   unlisted: /^[^/.].*\/$|^[^/.][^.]*\/[^.]*$/,
 };
 const STORE =

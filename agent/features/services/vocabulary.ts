@@ -1,10 +1,12 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
+import { LOG_LIMITS } from '#agent/features/logs/limits.ts';
 import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
-import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
   type Answer,
+  type AnswerContext,
   commandFrame,
   EARLIER_WORDS,
   frame,
@@ -20,6 +22,7 @@ import {
 } from '#agent/platform/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { HistoryEntry, ServiceView } from './contract.ts';
+import { pastAnswer } from './past-answer.ts';
 
 const SERVICE: NameType = {
   nouns:
@@ -77,18 +80,25 @@ function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly nam
   };
 }
 
-function problemsOf(
-  { lines, truncated, unreachable }: OutputOf<Api['logs.timeline']>,
-  { name, range }: { readonly name: string; readonly range: TimeRange },
-): Answer {
-  const own = lines.filter(({ code, text }) => code?.startsWith('SERVICE_') === true && text.split(/[^\w-]+/).includes(name));
-  const last = own.findLast(({ level }) => level === 'warning' || level === 'error');
-  const scope = truncated ? `since ${momentWords(lines[0]?.at ?? range.from)}, and earlier events were not read` : range.text;
-  const text =
-    last === undefined
-      ? `No problem of ${name} is recorded ${scope}.`
-      : `The latest problem of ${name} ${range.text} was on ${momentWords(last.at)}: ${last.text}.`;
-  return { text: text + unknownFor(unreachable), rows: own.map(({ at, node, text }) => ({ time: momentWords(at), node, event: text })) };
+const timelineInput = ({ range }: { readonly range: TimeRange }): InputOf<Api['logs.timeline']> => ({
+  from: range.from,
+  to: range.to,
+  limit: LOG_LIMITS.linesMax,
+});
+
+async function problemsOf(
+  timeline: OutputOf<Api['logs.timeline']>,
+  asked: { readonly name: string; readonly range: TimeRange },
+  { api, self }: AnswerContext,
+): Promise<Answer> {
+  const [before, services] = await Promise.all([
+    api.call('logs.timeline', { to: asked.range.from - 1, limit: LOG_LIMITS.linesMax }),
+    api.call('services.list', { name: asked.name }),
+  ]);
+  const hosts = services.flatMap(({ replicas }) => replicas.map(({ node }) => node));
+  const { text, ...table } = pastAnswer(timeline, asked, { earlier: before.lines, hosts, self });
+  const present = services.filter(({ state }) => state !== 'healthy').map((service) => `Now ${stateOf(service)}`);
+  return { text: [...present, text].join(' '), ...table };
 }
 
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
@@ -147,6 +157,34 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node' } },
       input: () => ({}),
       answer: overview,
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['which services are stopped'],
+      nouns: ['service', '=stopped'],
+      precedes: SERVICE,
+      slots: { node: { type: 'node' } },
+      input: () => ({}),
+      answer: async (all, slots, { api }) => {
+        const { text, ...table } = overview(all, slots);
+        const names = await STOPPED.list(api);
+        const others = all.every(({ state }) => state === 'healthy') ? 'No other service is down.' : text;
+        return { text: `${listing('stopped service', names)} ${names.length === 0 ? text : others}`, ...table };
+      },
+    }),
+    frame({
+      method: 'services.history',
+      commands: ['service history'],
+      examples: ['status of the stopped service {name}'],
+      nouns: [`${STATE_WORDS}, stopped, who stopped`],
+      also: `${ABOUT_STATE}, when`,
+      slots: { name: { type: STOPPED, isRequired: true } },
+      input: ({ name }) => ({ name }),
+      answer: (all, { name }) => {
+        const { text, ...table } = historyOf(all, { name, range: undefined });
+        return { text: `${name} is not running. ${text} \`robonet service restore ${name}\` brings it back.`, ...table };
+      },
     }),
     frame({
       method: 'services.list',
@@ -210,7 +248,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['crash, fail, die, died, down, restarted, outage, problem, issue, trouble, stable, was, did'],
       also: `${ABOUT_STATE}, go, went, stay, time, often, when, point`,
       slots: { name, range: { type: 'range', isRequired: true } },
-      input: ({ range }) => ({ from: range.from, to: range.to }),
+      input: timelineInput,
       answer: problemsOf,
     }),
     frame({
@@ -220,7 +258,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['was, ever', 'down, offline, unavailable, unreachable, broken, crash, outage'],
       also: 'when, why, long, time, last, point, often',
       slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
-      input: ({ range }) => ({ from: range.from, to: range.to }),
+      input: timelineInput,
       answer: problemsOf,
     }),
     frame({

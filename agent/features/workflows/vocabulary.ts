@@ -152,12 +152,13 @@ export const vocabulary: Vocabulary = {
         'next, due, schedule, scheduled, trigger, how often, history, will, past runs, previous runs, recent runs, all runs, run history, list runs, =runs, how many times',
       ],
       also: 'when, run, time, set, start, fire, kick off, go off, past, previous, again, going to, happen, supposed, planned, frequency, last, latest, recent',
-      slots: { name },
+      slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ name }),
-      answer: ({ workflows, runs }, { name }) => {
+      answer: ({ workflows, runs: all }, { name, range }) => {
+        const runs = all.filter(({ startedAt }) => isWithin(startedAt, range));
         const nextAt = workflows.find((one) => one.name === name)?.nextAt ?? null;
         return {
-          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}.`,
+          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}${rangeWords(range)}.`,
           rows: runs.slice(0, 20).map(({ id, state, startedAt }) => ({ run: id, state, started: momentWords(startedAt) })),
         };
       },
