@@ -1,5 +1,6 @@
 /** `robonet forge ask` and `batch`. */
 import { randomBytes } from 'node:crypto';
+import { fstatSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -38,9 +39,16 @@ function optionsOf(invocation: Invocation): Omit<Question, 'prompt' | 'private'>
   };
 }
 
+function isInputRedirected(): boolean {
+  const stats = fstatSync(0);
+  return stats.isFIFO() || stats.isFile();
+}
+
 export async function ask(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const [file, size] = [invocation.text('file'), invocation.number('jury')];
+  // Reading it unasked would take the lines of a `while read` loop.
+  if (file === undefined && isInputRedirected()) output.note('Standard input is not part of the prompt; `--file -` adds it.');
   const prompt = [invocation.arguments.join(' '), ...(file === undefined ? [] : [readText(file, LIMITS.requestBytesMax)])].join('\n\n');
   const question = { ...optionsOf(invocation), prompt, private: invocation.flag('private') };
   if (size !== undefined) return askJury(invocation, { ...question, size }, context);

@@ -4,6 +4,7 @@ import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
+import { repairStandardStreams } from '#core/node/command-line/standard-streams.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 
 /** The arguments after the program's name. A single executable, like Node, puts two entries before them. */
@@ -13,6 +14,7 @@ export function processArguments(): readonly string[] {
 
 /** Run the program on this process and end it with the program's exit code. */
 export async function runProcess(spec: ProgramSpec): Promise<void> {
+  repairStandardStreams();
   const ending = new AbortController();
   const io: ProgramIo = { argv: processArguments(), env: process.env, stdout: process.stdout, stderr: process.stderr, signal: ending.signal };
   const onSignal = (): void => {
