@@ -5,6 +5,7 @@ import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { pullImages } from '#agent/features/images/pull-progress.ts';
 import { contract, type ServiceSpec } from '#agent/features/services/contract.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/services/rollout-progress.ts';
+import { RETRY_LINE } from '#agent/features/services/versions.ts';
 import { reportVolumes } from '#agent/features/services/volume-options.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -35,7 +36,14 @@ export async function update(invocation: Invocation, context: VerbContext): Prom
     ...app.spec,
     containers: await pullImages(client, unpinned, context, { refresh: true, dryRun }),
   });
-  return carryOut(client, await planChange(client, app, specOf, invocation.text('reason'), context), invocation, context);
+  const deployment = await planChange(client, app, specOf, invocation.text('reason'), context);
+  // A retry would stop the healthy version at every scheduled update.
+  if (deployment.changes.includes(RETRY_LINE))
+    throw new Fault(contract.errors['RN-SERVICE-003'], printable(`${app.name} has no newer images, and is stalled: ${app.stalled ?? 'this version failed'}`), {
+      effect: 'Nothing was changed.',
+      next: `Read \`robonet app logs ${app.name}\`. Then run \`robonet app up\` to correct or retry it, or \`robonet app rollback ${app.name}\`.`,
+    });
+  return carryOut(client, deployment, invocation, context);
 }
 
 export async function rollBack(invocation: Invocation, context: VerbContext): Promise<number | undefined> {

@@ -17,7 +17,7 @@ import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { type Definition, KEYS } from './records.ts';
-import { diffOf, isPrivileged, versionOf } from './versions.ts';
+import { diffOf, isPrivileged, RETRY_LINE, versionOf } from './versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
 type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> & Partial<ParsedInputOf<Api['services.apply']>> & { readonly action?: ChangeAction };
@@ -43,7 +43,7 @@ export class Registry {
     const isAdoption = !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
     const diff = diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec));
     const isRetry = diff.length === 0 && records.placementOf(name).failed.includes(version);
-    if (isRetry) diff.push('retry: the version that failed');
+    if (isRetry) diff.push(RETRY_LINE);
     if (isAdoption) diff.push(`author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
     const needsGrant = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
     if (diff.length === 0 && !needsGrant) return { change: 'unchanged', diff, version, needsApproval: false, request: null };

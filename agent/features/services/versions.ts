@@ -47,6 +47,9 @@ export function versionOf(spec: ServiceSpec): string {
     .slice(0, 32);
 }
 
+/** The whole difference when a failed definition is applied again. */
+export const RETRY_LINE = 'retry: the version that failed';
+
 export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonly<Record<string, unknown>>): string[] {
   return Object.keys(serviceSpec.shape)
     .filter((field) => show(before[field]) !== show(after[field]))
