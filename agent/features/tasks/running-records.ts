@@ -9,9 +9,8 @@ import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { readTaskLine } from './messages.ts';
+import { RUNNING_SUFFIX } from './running-files.ts';
 import type { Task, TaskView } from './task.ts';
-
-export const RUNNING_SUFFIX = '.running';
 
 export class RunningRecords {
   readonly #folder: string;

@@ -9,6 +9,7 @@ import { Drains } from './drains.ts';
 import { type SkillProvider, usesStore } from './execution.ts';
 import type { Grants } from './grants.ts';
 import type { TaskMethod } from './messages.ts';
+import { hasRunningRecords } from './running-files.ts';
 import type { LocatedInputs, StoreOrder } from './store-files.ts';
 import type { Tasks } from './tasks.ts';
 
@@ -67,14 +68,14 @@ export function start(platform: Platform): Service<'tasks'> {
   });
   drains.start();
 
-  // Queued tasks resume at once; old results can wait.
+  // Queued tasks resume and interrupted ones are killed at once; old results can wait.
   const hasQueue = (statSync(`${folder}.queue`, { throwIfNoEntry: false })?.size ?? 0) > 0;
   const recover = (): void => {
     if (!platform.state.file({ name: 'results', path: folder }).isInUse) return;
     const next = 'Remove the cause, then restart the agent.';
     void platform.health.loop('recovering earlier tasks', { graceMs: 0, next }).run(async () => (await load()).tidyUp());
   };
-  const recovery = setTimeout(recover, hasQueue ? SECOND : MINUTE).unref();
+  const recovery = setTimeout(recover, hasQueue || hasRunningRecords(folder) ? SECOND : MINUTE).unref();
   return {
     streams: {
       async *'tasks.follow'({ id, offset }, { from }) {

@@ -46,9 +46,14 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
   if (child.pid !== undefined) confined.started?.(child.pid);
   let hasExited = false;
   child.stdin?.on('error', () => undefined); // a command need not read all of its input
-  child.on('exit', () => {
+  const onExit = (): void => {
     hasExited = true;
     confined.cleanUp();
+  };
+  child.on('exit', (_code, signal) => {
+    // Stopping the agent's unit also kills `systemd-run`. The command then runs, and can be stopped, until its outputs close.
+    if (signal !== null && confined.outlivesLauncher === true) child.prependOnceListener('close', onExit);
+    else onExit();
   });
   const exited = new Promise<number | null>((resolve, reject) => {
     child.on('close', resolve);

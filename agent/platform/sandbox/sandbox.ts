@@ -29,6 +29,8 @@ export interface Confined {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Its process group is killed when the process that started it ends. */
   readonly diesWithParent?: boolean;
+  /** The process that is started only waits for the command, which keeps running if that process is killed. */
+  readonly outlivesLauncher?: boolean;
   /** Call with the id of the process that was started. */
   started?(group: number): void;
   /** Ask everything that it has started to end, and end it a moment later; `group` is the process that was started, and leads a group. */

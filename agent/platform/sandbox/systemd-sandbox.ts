@@ -45,6 +45,7 @@ export function attachedUnit(unit: Omit<TransientUnit, 'mode'> & { readonly name
     argv: systemdRun({ ...unit, mode: 'attached' }),
     cwd: '/',
     environment: { PATH, LANG: 'C.UTF-8' },
+    outlivesLauncher: true,
     stop: unitKiller(unit.name, 'main', LIMITS.graceMs, () => hasEnded),
     cleanUp: () => {
       hasEnded = true; // the control group went with the service, and all that was in it
