@@ -32,6 +32,13 @@ export function clientFor(invocation: Invocation): AgentClient {
   return client;
 }
 
+/** Moves the rest of a remote command to any member but this one. */
+export function reconnectAvoiding(invocation: Invocation, aid: string): AgentClient {
+  const client = selectClient(invocation.text('socket'), invocation.text('context'), invocation.env, aid);
+  clients.set(invocation, client);
+  return client;
+}
+
 /** For commands that concern this computer itself. */
 export function localClient(invocation: Invocation): AgentClient {
   if ((invocation.text('context') || 'local') !== 'local')
@@ -50,11 +57,13 @@ export function withEarlierSteps(error: unknown, invocation: Invocation): unknow
   return new Fault({ code, title, why, retry, exit, effect, next }, message, { cause: error.cause ?? error });
 }
 
-function selectClient(socket: string | undefined, name: string | undefined, env: Environment): AgentClient {
+function selectClient(socket: string | undefined, name: string | undefined, env: Environment, avoided?: string): AgentClient {
   const connect = async (): Promise<Endpoint | undefined> => {
     if (!name && (socket !== undefined || !hasContexts(env))) return undefined;
     const context = await (await import('./select-context.ts')).selectContext(name || undefined, env);
-    return context === undefined ? undefined : (await import('#agent/api/remote.ts')).remoteEndpoint(context, env);
+    if (context === undefined) return undefined;
+    const members = context.members.filter(({ aid }) => aid !== avoided);
+    return (await import('#agent/api/remote.ts')).remoteEndpoint({ ...context, members }, env);
   };
   return createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
 }

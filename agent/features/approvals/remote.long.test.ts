@@ -162,6 +162,13 @@ test('a damaged context file is reported and kept', async () => {
   expect(readFileSync(path, 'utf8')).toBe('[]');
 });
 
+test('a command about the member that answers goes to another one', async () => {
+  await ok(connect('owner', agents[2]));
+  expect(await ok(as('owner', ['sentinel', 'explain', 'c']))).toMatch(/Node +c\n/);
+  await ok(connect('owner', agents[2]));
+  expect(await ok(as('owner', ['node', 'bar', 'c', '--dry-run']))).toContain('Would ban c');
+});
+
 test('another member answers when the last one used is down', async () => {
   await ok(connect('owner'));
   await agents[0].stop();

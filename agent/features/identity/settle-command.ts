@@ -1,6 +1,7 @@
 /** `node bar`, `node unbar` and `identity settle`: the owner's decisions about stolen or duplicated identities. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
+import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
 import { removeVote } from '#agent/features/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
@@ -12,7 +13,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
 export async function barNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
+  const client = await clientOfOtherMember(invocation, context.signal);
   const typed = invocation.argument(0) ?? '';
   const reason = invocation.text('reason') ?? 'banned by the owner';
   // A non-member needs its full AID; a member can be given by name.

@@ -4,6 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
 import { removeVote } from '#agent/features/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/features/approvals/approval.ts';
@@ -137,7 +138,7 @@ function conditionLine(condition: Condition, now: number): string {
 }
 
 export async function forgetNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
+  const client = await clientOfOtherMember(invocation, context.signal);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
   const folders = (await holdingsOn(client, node, context.signal)).filter(({ folder }) => folder !== undefined);
   const dependants = await dependantsOf(client, { node: node.aid }, context);
@@ -166,7 +167,7 @@ export async function closeForGood(client: AgentClient, node: NodeView, replaced
 }
 
 export async function closeNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
+  const client = await clientOfOtherMember(invocation, context.signal);
   const status = await client.call('status', {}, { signal: context.signal });
   const node = findNode(status, invocation.argument(0) ?? '');
   const replacedBy = invocation.text('replacedBy');

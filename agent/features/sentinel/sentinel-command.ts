@@ -1,5 +1,6 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
+import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -27,7 +28,8 @@ export async function status(invocation: Invocation, { output, signal }: VerbCon
 }
 
 export async function explain(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const peer = await clientFor(invocation).call('sentinel.explain', { node: invocation.argument(0) ?? '' }, { signal });
+  const client = await clientOfOtherMember(invocation, signal);
+  const peer = await client.call('sentinel.explain', { node: invocation.argument(0) ?? '' }, { signal });
   output.document('sentinel-peer', peer);
   const { needed, observers } = peer.quorum;
   const sections: Record<string, readonly string[]> = {

@@ -1,4 +1,4 @@
-import { clientFor } from '#agent/cli/connection.ts';
+import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { confirm } from '#agent/features/approvals/run-operation.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -16,7 +16,7 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     throw new Fault('RN-CLI-001', 'say how far back to undo', {
       next: `Add --since, such as --since 2h; \`robonet sentinel explain ${node}\` shows the times.`,
     });
-  const client = clientFor(invocation);
+  const client = await clientOfOtherMember(invocation, signal);
   const options = { signal, timeoutMs: 0 };
   const scope = { sinceMs, ...(invocation.flag('unverified') && { includeUnverified: true }) };
   const preview = await client.call('sentinel.undo', { node, ...scope, dryRun: true }, options);
