@@ -114,7 +114,12 @@ export const scrubReport = z.strictObject({
 });
 export type ScrubReport = z.infer<typeof scrubReport>;
 
-export const purgedVersion = z.strictObject({ object: objectInfo, purgedAt: z.number(), purgedBy: z.string() });
+export const purgedVersion = z.strictObject({
+  object: objectInfo,
+  purgedAt: z.number(),
+  purgedBy: z.string(),
+  isRestored: z.boolean().optional().describe('the current version has the same content'),
+});
 
 const freeRequest = z.strictObject({
   what: z.enum(['old-versions', 'purged', 'uploads']),

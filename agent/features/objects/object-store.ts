@@ -137,13 +137,15 @@ export class ObjectStore {
   }
 
   /** The purged versions with content that this node still holds, by name and then newest first. */
-  purged(prefix: string): { readonly object: ObjectInfo; readonly purgedAt: number; readonly purgedBy: string }[] {
-    const { env, trash } = this.#node;
+  purged(prefix: string): { readonly object: ObjectInfo; readonly purgedAt: number; readonly purgedBy: string; readonly isRestored: boolean }[] {
+    const { catalog, env, trash } = this.#node;
     return trash.under(prefix).flatMap((entry) => {
       const { purge, purgeOperator, deleted, name } = entry;
       if (purge === undefined || deleted || name.startsWith(SYSTEM_PREFIX)) return [];
       const node = env.members().find(({ id }) => writerOf(id) === purge.node)?.name ?? purge.node;
-      return { object: this.#written(entry), purgedAt: purge.at, purgedBy: purgeOperator === undefined ? node : `${purgeOperator} on ${node}` };
+      const [current] = catalog.versions(name);
+      const isRestored = current?.deleted === false && current.etag === entry.etag;
+      return { object: this.#written(entry), isRestored, purgedAt: purge.at, purgedBy: purgeOperator === undefined ? node : `${purgeOperator} on ${node}` };
     });
   }
 

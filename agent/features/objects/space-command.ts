@@ -82,7 +82,10 @@ export async function purged(invocation: Invocation, context: VerbContext): Prom
   const { output } = context;
   const versions = await Array.fromAsync(clientFor(invocation).stream('objects.purged', { prefix: invocation.argument(0) ?? '' }, patient(context)));
   output.document('store-purged', { versions });
-  const rows = versions.map(({ object, purgedAt, purgedBy }) => [
+  const missing = versions.filter(({ isRestored }) => isRestored !== true);
+  const restored = versions.length - missing.length;
+  if (restored > 0) output.note(`not listed: ${String(restored)} that were restored; \`robonet store prune --purged\` frees their purged copies too`);
+  const rows = missing.map(({ object, purgedAt, purgedBy }) => [
     printable(object.name),
     object.version,
     formatBytes(object.size),
@@ -90,7 +93,7 @@ export async function purged(invocation: Invocation, context: VerbContext): Prom
     printable(purgedBy),
   ]);
   if (rows.length === 0) {
-    output.note('no purged versions are held');
+    if (restored === 0) output.note('no purged versions are held');
     return undefined;
   }
   const columns = [{ heading: 'NAME' }, { heading: 'VERSION' }, { heading: 'SIZE', align: 'right' } as const, { heading: 'PURGED' }, { heading: 'BY' }];
