@@ -28,7 +28,10 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
   const secret = await find(client, name);
   output.document('secret-set', { secret });
   output.line(`Stored ${name} for ${secret.nodes.join(', ')}.`);
-  if (secret.dependants.length > 0) output.line(printable(`These get the new value at their next start: ${secret.dependants.join(', ')}.`));
+  const live = secret.dependants.filter((dependant) => /^(?:name|alerts|images) /.test(dependant));
+  const started = secret.dependants.filter((dependant) => !live.includes(dependant));
+  if (live.length > 0) output.line(printable(`These use the new value from now on: ${live.join(', ')}.`));
+  if (started.length > 0) output.line(printable(`These get the new value at their next start: ${started.join(', ')}.`));
   return undefined;
 }
 
