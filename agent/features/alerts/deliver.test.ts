@@ -153,13 +153,13 @@ test('a rejected recipient does not hold back the next state of an alert from th
   const coordinator = new Coordinator(
     {
       ...platform,
-      log: nothing,
+      log: vi.fn(),
       clock: { now: () => ({ wall: 0, mono: 0 }) },
       members: { list: () => [], online: () => [] },
-      health: { loop: () => ({ run: (round) => round(), succeeded: nothing }) },
+      health: { loop: () => ({ run: (round) => round(), succeeded: vi.fn() }) },
     },
     store,
-    { refresh: nothing, coordinator: { self: true }, hasLeader: true, problems, observe: () => [] },
+    { refresh: vi.fn(), coordinator: { self: true }, hasLeader: true, problems, observe: () => [] },
   );
   set(newAlert({ ...alert, state: 'notification', startedAt: 0 }));
   for (const count of [1, 2]) {

@@ -67,7 +67,7 @@ export const breach = z.object({
   rule: z.string().max(64),
   forMs: z.number(),
   detail: z.string().max(200),
-  subjects: z.array(z.string().max(200)).max(LIMITS.subjectsMax).optional(),
+  subjects: z.array(z.string().max(200)).max(LIMITS.subjectsMax).readonly().optional(),
 });
 
 export const alertRecord = z.object({

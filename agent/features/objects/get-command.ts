@@ -69,11 +69,16 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const isInFolder = typed === undefined || typed.endsWith('/') || (await stat(typed).catch(() => undefined))?.isDirectory() === true;
   const given = encodePath(typed ?? '');
   const target = object === undefined ? given || lastPart() : isInFolder ? join(given, lastPart()) : given;
+  const getFolderAndRelock = async (): ReturnType<typeof getFolder> => {
+    try {
+      return await getFolder(session, asFolder(name), objects, target);
+    } finally {
+      await session.readOnly.relock();
+    }
+  };
   const report =
     object === undefined
-      ? await getFolder(session, asFolder(name), objects, target)
-          .finally(() => session.readOnly.relock())
-          .catch(rethrowLocal)
+      ? await getFolderAndRelock().catch(rethrowLocal)
       : await transfer(context, [object], true, async (_, advance) => {
           if (!session.isDryRun) await makeFolder(dirname(target), undefined);
           return write(session, object, target, await stateOf(session, target, object), advance);
