@@ -1,5 +1,5 @@
 /** Writes objects below a local folder. No stored name or link makes it write anywhere else. */
-import { constants } from 'node:fs';
+import { constants, type Stats } from 'node:fs';
 import { chmod, lutimes, mkdir, open, rename, rm, stat, symlink, utimes } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -80,6 +80,16 @@ export async function compare(path: string, object: ObjectInfo, content: Content
 export function ignoreUnreadable(error: NodeJS.ErrnoException): false {
   if (error.code !== 'EACCES') throw error;
   return false;
+}
+
+/** For a dry run: which of the mode and the date of an existing file, link or folder would be set. */
+export function differingAttributes(found: Stats | undefined, { mode, mtimeMs }: Attributes): string[] {
+  if (found === undefined) return [];
+  const bits = found.isDirectory() ? FOLDER_MODE_BITS : FILE_MODE_BITS;
+  return [
+    ...(mode !== undefined && !found.isSymbolicLink() && ((found.mode ^ mode) & bits) !== 0 ? ['mode'] : []),
+    ...(mtimeMs !== undefined && !isSameTime(mtimeMs, found.mtimeMs) ? ['date'] : []),
+  ];
 }
 
 /** For a file whose content is current. */

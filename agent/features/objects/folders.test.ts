@@ -83,6 +83,12 @@ test('links, empty folders, modes, dates and odd names come back, also through a
   expect(await store('get', 'tree', path('back'))).toMatchObject({ code: 0, err: '' });
   expect(describeTree('back')).toEqual(describeTree('tree'));
   expect((await json('get', 'tree', path('back'))).done).toEqual([]);
+  const preview = async () => (await store('get', 'tree', path('back'), '--mirror', '--dry-run')).out;
+  expect(await preview()).not.toContain('would set');
+  sh('chmod 644 back/zero; touch back/zero; chmod 755 back/private');
+  const changed = describeTree('back');
+  expect(await preview()).toBe(`would set the mode and date of ${path('back/zero')}\nwould set the mode of ${path('back/private')}\n`);
+  expect(describeTree('back')).toEqual(changed);
 
   await store('backup', path('backup'));
   await store('rm', '-r', '--purge', 'tree');

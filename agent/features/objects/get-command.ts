@@ -1,3 +1,4 @@
+import type { Stats } from 'node:fs';
 import { lstat, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -11,9 +12,21 @@ import { printable } from '#core/terminal/table.ts';
 import { stateAt } from './as-of.ts';
 import { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from './contract.ts';
-import { asidePath, checkFolders, compare, download, type LocalState, makeFolder, safeParts, setFolderAttributes, updateAttributes } from './download.ts';
+import {
+  asidePath,
+  checkFolders,
+  compare,
+  differingAttributes,
+  download,
+  type LocalState,
+  makeFolder,
+  mtimeOf,
+  safeParts,
+  setFolderAttributes,
+  updateAttributes,
+} from './download.ts';
 import { errors, notFound } from './engine/errors.ts';
-import { folderAttributes, isFolderMarker, isLink } from './file-attributes.ts';
+import { type Attributes, attributesOf, folderAttributes, isFolderMarker, isLink } from './file-attributes.ts';
 import { deleteExtra, isRetained, type MirrorSource } from './local-mirror.ts';
 import { bytesOf, encodePath } from './local-path.ts';
 import { readTree } from './local-tree.ts';
@@ -136,6 +149,7 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
       await checkFolders(target, parents);
       const state = await stateOf(session, path, object);
       if (!isDryRun) await (state === 'current' ? updateAttributes(path, object) : create(parents).then(() => unlock(parents)));
+      else if (state === 'current') wouldSet(session, path, await lstat(bytesOf(path)), { ...attributesOf(object), mtimeMs: mtimeOf(object) });
       return state === 'current' ? undefined : write(session, object, path, state, advance);
     });
   };
@@ -162,12 +176,17 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     getFile,
   );
   await readOnly.relock();
-  const described = [...folders].filter(([name]) => name.startsWith(prefix) && (isNew || isMirror || name !== prefix) && !isDryRun);
+  const described = [...folders].filter(([name]) => name.startsWith(prefix) && (isNew || isMirror || name !== prefix));
   const deepestFirst = described.map(([name, attributes]) => ({ name, attributes, size: 0 })).sort((a, b) => b.name.length - a.name.length);
   await inTurn(deepestFirst, async ({ name, attributes }) => {
     try {
       // A target that existed is the user's own folder, and keeps its mode.
-      await setFolderAttributes(await create(partsOf(name)), isNew || name !== prefix ? attributes : { ...attributes, mode: undefined });
+      const [parts, wanted] = [partsOf(name), isNew || name !== prefix ? attributes : { ...attributes, mode: undefined }];
+      if (!isDryRun) await setFolderAttributes(await create(parts), wanted);
+      else if (!isCleared(parts)) {
+        const path = await checkFolders(target, parts);
+        wouldSet(session, path, await stat(bytesOf(path)).catch(() => undefined), wanted);
+      }
     } catch (error) {
       if (!report.failed.some((failed) => failed.name.startsWith(name))) throw error;
     }
@@ -180,6 +199,11 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     failed: deletions.failed.concat(report.failed),
     ...(isMirror && { removed: deletions.removed }),
   };
+}
+
+function wouldSet({ would }: Session, path: string, found: Stats | undefined, attributes: Attributes): void {
+  const differing = differingAttributes(found, attributes);
+  if (differing.length > 0) would.push(`set the ${differing.join(' and ')} of ${path}`);
 }
 
 /** A mirror replaces a newer file if the store retains its content. */

@@ -44,7 +44,8 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
     if (key !== undefined) return key;
     if (holders.ended !== null) throw new S3Error('AccessDenied', 'The credentials have ended. See `robonet status`.');
     const own = await credentials();
-    if (id !== own.accessKeyId) throw new S3Error('InvalidAccessKeyId', 'The access key is unknown. `robonet store s3` prints the current one.');
+    if (id !== own.accessKeyId)
+      throw new S3Error('InvalidAccessKeyId', 'The access key is unknown, or was removed or rotated. See `robonet store s3-key list` or `robonet store s3`.');
     return own;
   };
   const open = (key?: Key): ReturnType<Objects['open']> => objects.open({ name: key?.name === undefined ? 'S3' : `S3 key ${key.name}`, via: 's3' });
