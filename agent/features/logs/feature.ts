@@ -5,6 +5,7 @@ import { commands } from './commands.ts';
 export const logs: Feature = {
   name: 'logs',
   requires: [],
+  exports: ['limits.ts', 'timeline-answer.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

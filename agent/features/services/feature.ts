@@ -5,8 +5,8 @@ import { commands } from './commands.ts';
 
 export const services: Feature = {
   name: 'services',
-  requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'status'],
-  exports: ['containers.ts', 'env-file.ts', 'limits.ts', 'rollout-progress.ts', 'stop-service.ts', 'volume-options.ts'],
+  requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'status', 'logs'],
+  exports: ['containers.ts', 'env-file.ts', 'limits.ts', 'rollout-progress.ts', 'stop-service.ts', 'versions.ts', 'volume-options.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
