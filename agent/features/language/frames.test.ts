@@ -198,6 +198,10 @@ describe('an outage', () => {
     expect(about(['nas'])).toMatch(/^web may have been down with its node: nas was offline for 2/);
     expect(about(['a'], [placed(-90_000, 'nas')], [placed(30, 'a')])).toContain('nas was offline');
     expect(about(['a'], [], [placed(30, 'a')])).toContain('nas was offline');
+    const changed = (seconds, action) => ({ at: NOW + seconds * 1_000, code: 'SERVICE_CHANGED', text: `service web was ${action} by root` });
+    expect(about(['a'], [], [changed(30, 'stopped'), changed(60, 'restored')])).toMatch(/^web was down from .*stopped by root\. No other/);
+    expect(about(['a'], [changed(-90_000, 'stopped')], [changed(60, 'restored')])).toMatch(/^web was down from Wed/);
+    expect(about(['a'], [changed(-90_000, 'stopped'), changed(-89_000, 'restored')])).toMatch(/^No problem/);
     expect(about(['a'])).toBe('No problem of web is recorded today.');
     expect(about(['nas'], [placed(-90_000, 'a')], [placed(300, 'nas')])).toBe('No problem of web is recorded today.');
   });

@@ -35,6 +35,8 @@ export const SERVICE_LIMITS = {
   healthCommandMsMax: 10 * SECOND,
   /** Failures in a row that make a crash loop. The delay before each further start doubles, up to the maximum. */
   crashLoopFailures: 3,
+  /** A replica that keeps failing is recorded as an event this often. */
+  failureEventMs: 3_600 * SECOND,
   backoffMsMax: MINUTE,
   /** After repeated failures, a process must stay up this long to count as healthy. */
   recoveryUptimeMs: 10 * SECOND,

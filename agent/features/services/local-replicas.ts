@@ -100,6 +100,10 @@ export class LocalReplicas {
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),
       attachVolumes: (each) => this.#parts.volumes.attach(each),
+      onFailing: (detail) => {
+        const { node, redactor } = this.#parts.platform;
+        node.record({ code: 'SERVICE_FAILING', severity: 'warning', text: `service ${first.name} is failing: ${redactor.mask(detail)}` });
+      },
       onStopped: () => {
         this.#replicas.delete(first.name);
         this.sync();

@@ -20,7 +20,7 @@ export function pastAnswer(
   { name, range }: { readonly name: string; readonly range: TimeRange },
   { earlier, hosts, self }: Background,
 ): Answer {
-  const isOwn = ({ code, text }: Line): boolean => code?.startsWith('SERVICE_') === true && text.split(/[^\w-]+/).includes(name);
+  const isOwn = ({ code, text }: Line): boolean => code?.startsWith('SERVICE_') === true && text.includes(`service ${name} `);
   // Events are missing between the two lists if the later one is cut.
   const known = truncated ? lines : [...earlier, ...lines];
   const placements = known.filter(({ code, text }) => code === 'SERVICE_PLACED' && text.includes(`service ${name} is placed`));
@@ -34,10 +34,14 @@ export function pastAnswer(
   const own = lines.filter(isOwn);
   const last = own.findLast(({ level }) => level === 'warning' || level === 'error');
   const scope = truncated ? `since ${momentWords(lines[0]?.at ?? range.from)}, and earlier events were not read` : range.text;
+  const isChange = (line: Line): boolean => line.code === 'SERVICE_CHANGED' && isOwn(line);
+  const changes = [...(truncated ? [] : earlier.filter(isChange).slice(-1)), ...own.filter(isChange)];
+  const stop = changes.findLast(({ text }) => / was stopped|replicas: 0\)/.test(text));
   const sentences = [
+    ...(stop === undefined ? [] : [`${name} was down from ${momentWords(stop.at)}: ${stop.text}.`]),
     ...(outages.length === 0 ? [] : [`${name} may have been down with its node: ${listOf(outages.toReversed().map(episodeWords), EPISODES_MAX)}.`]),
     last === undefined
-      ? `No ${outages.length === 0 ? '' : 'other '}problem of ${name} is recorded ${scope}.`
+      ? `No ${outages.length === 0 && stop === undefined ? '' : 'other '}problem of ${name} is recorded ${scope}.`
       : `The latest problem of ${name} ${range.text} was on ${momentWords(last.at)}: ${last.text}.`,
   ];
   return { text: sentences.join(' ') + unknownFor(unreachable), rows: own.map(({ at, node, text }) => ({ time: momentWords(at), node, event: text })) };

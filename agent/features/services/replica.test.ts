@@ -18,3 +18,17 @@ test('a restart that somebody asked for is no failure', async () => {
   await vi.waitFor(() => expect(replica.status.detail).toBe('container db is starting'));
   expect(replica.status).toMatchObject({ state: 'starting', failures: 0, earlyFailures: 0 });
 });
+
+test('a crash loop is reported once', async () => {
+  let restarts = 0;
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const onFailing = vi.fn();
+  const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: 'exited with code 3' }) };
+  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, { supervisor, signal: stopped.signal, onFailing });
+  await vi.waitFor(() => expect(replica.status.failures).toBe(1));
+  restarts = 1;
+  replica.loop.wake();
+  await vi.waitFor(() => expect(replica.status.failures).toBe(2));
+  expect(onFailing.mock.calls).toEqual([['the command exited with code 3']]);
+});

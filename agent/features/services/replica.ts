@@ -18,6 +18,7 @@ interface Host {
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
   /** A string says what the replica waits for. */
   attachVolumes(assignment: Assignment): Promise<AttachedVolumes | string | undefined>;
+  onFailing(detail: string): void;
   onStopped(): void;
 }
 
@@ -28,6 +29,7 @@ export class Replica {
   #isWanted = true;
   #health: Health;
   #running: ProcessState | undefined;
+  #failureReportedAt = -Infinity;
   /** The values that the running process got, for its health command. */
   #secrets: Record<string, string> | undefined;
   #usage: { readonly at: number; readonly cpuSeconds: number; readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'> } | undefined;
@@ -68,6 +70,7 @@ export class Replica {
   }
 
   #startOver(): void {
+    this.#failureReportedAt = -Infinity;
     this.#health = new Health(startPeriodOf(this.assignment.spec));
     this.loop.wake();
   }
@@ -79,7 +82,17 @@ export class Replica {
     } catch (error) {
       health.fail(messageOf(error));
       return Math.max(LIMITS.checkMs, health.backoffMs);
+    } finally {
+      this.#reportFailure();
     }
+  }
+
+  #reportFailure(): void {
+    const { state, detail, isStable } = this.status;
+    if (isStable === true) this.#failureReportedAt = -Infinity;
+    if (state !== 'failing' || this.#host.signal.aborted || performance.now() - this.#failureReportedAt < LIMITS.failureEventMs) return;
+    this.#failureReportedAt = performance.now();
+    this.#host.onFailing(detail ?? 'the cause is unknown');
   }
 
   async #check(assignment: Assignment, health: Health): Promise<number> {

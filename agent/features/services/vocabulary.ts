@@ -61,13 +61,22 @@ function stateOf({ name, state, replicas, spec, unplaced, stalled }: ServiceView
 function overview(all: readonly ServiceView[], { node }: { readonly node?: string | undefined }): Answer {
   const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
   const unwell = services.filter(({ state }) => state !== 'healthy');
-  const names = services.map((service) => service.name);
+  const healthy = services.filter(({ state }) => state === 'healthy').map((service) => service.name);
   return {
     text:
       (node === undefined ? '' : `On ${node}: `) +
-      (unwell.map(stateOf).join(' ') || `${listing('mesh service', names)}${names.length === 0 ? '' : ' All are healthy.'}`),
+      (unwell.length === 0
+        ? `${listing('mesh service', healthy)}${healthy.length === 0 ? '' : ' All are healthy.'}`
+        : [...unwell.map(stateOf), listing('healthy service', healthy)].join(' ')),
     rows: services.map(({ name, state, replicas }) => ({ service: name, state, nodes: replicas.map(({ node }) => node).join(', ') })),
   };
+}
+
+/** A stopped service is in no list and on no node. */
+async function overviewWithStopped(all: readonly ServiceView[], slots: { readonly node?: string | undefined }, { api }: AnswerContext): Promise<Answer> {
+  const { text, ...table } = overview(all, slots);
+  const names = slots.node === undefined ? await STOPPED.list(api) : [];
+  return { text: names.length === 0 ? text : `${text} ${listing('stopped service', names)}`, ...table };
 }
 
 function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly name: string; readonly range: TimeRange | undefined }): Answer {
@@ -139,7 +148,7 @@ export const vocabulary: Vocabulary = {
       also: `${ABOUT_STATE}, service, missing`,
       precedes: true,
       input: () => ({}),
-      answer: overview,
+      answer: overviewWithStopped,
     }),
     frame({
       method: 'services.list',
@@ -156,7 +165,7 @@ export const vocabulary: Vocabulary = {
       precedes: SERVICE,
       slots: { node: { type: 'node' } },
       input: () => ({}),
-      answer: overview,
+      answer: overviewWithStopped,
     }),
     frame({
       method: 'services.list',

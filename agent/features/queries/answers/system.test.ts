@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { cpuUseBetween } from './machine.ts';
-import { serviceRows } from './system.ts';
+import { failingReplicas, serviceRows } from './system.ts';
 
 test('failed services come first, and stopped ones have no row', () => {
   const listed = [
@@ -14,6 +14,13 @@ test('failed services come first, and stopped ones have no row', () => {
     { service: 'getty@tty1', state: 'starting' },
     { service: 'cron', state: 'running' },
   ]);
+});
+
+test('a mesh service that is failing on this node counts as failed', () => {
+  const on = (aid, subject, text) => ({ node: { aid }, problem: { code: 'SERVICE_FAILING', subject, text: `service ${subject} ${text}` } });
+  const problems = [on('a', 'mqtt', 'is failing: exit 3'), on('b', 'web', 'is failing: exit 3'), on('a', 'cam', 'failed 3 times in 24 hours')];
+  const around = { mesh: { status: () => ({ self: { aid: 'a' } }) }, health: { current: () => ({ problems }) } };
+  expect(failingReplicas(around)).toEqual([{ service: 'mqtt', state: 'failed' }]);
 });
 
 test('CPU use is the share of ticks that were neither idle nor waiting for I/O', () => {

@@ -2,7 +2,7 @@
 import { networkInterfaces } from 'node:os';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { Answerer } from './answer.ts';
+import type { Answerer, Around } from './answer.ts';
 import { outputOf } from './program.ts';
 
 /** By systemd's active state, in the order of the rows. */
@@ -13,10 +13,19 @@ const STATES = new Map([
   ['reloading', 'running'],
 ]);
 
-export const services: Answerer = async () => {
+export const services: Answerer = async (around) => {
   const listed = await outputOf('systemctl', ['list-units', '--type=service', '--plain', '--no-legend', '--no-pager', '--full'], 4 * SECOND);
-  return listed === null ? [{ service: null, state: null }] : serviceRows(listed);
+  return [...failingReplicas(around), ...(listed === null ? [{ service: null, state: null }] : serviceRows(listed))];
 };
+
+/** A replica is started again and again, so systemd never lists it as failed. */
+export function failingReplicas({ health, mesh }: Around): readonly Row[] {
+  const { aid } = mesh.status().self;
+  return health
+    .current()
+    .problems.filter(({ node, problem }) => node?.aid === aid && problem.code === 'SERVICE_FAILING' && problem.text.includes(' is failing'))
+    .map(({ problem }) => ({ service: problem.subject ?? null, state: 'failed' }));
+}
 
 /** Lines of `systemctl list-units`: unit, load state, active state, sub-state, description. */
 export function serviceRows(listed: string): readonly Row[] {

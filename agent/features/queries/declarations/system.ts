@@ -5,7 +5,7 @@ import { SECOND } from '#core/time/time.ts';
 export const SYSTEM_QUESTIONS = [
   {
     name: 'services',
-    summary: 'running and failed systemd services',
+    summary: 'running and failed systemd services, and failing mesh services',
     needs: 'systemd; without it the values are empty',
     columns: [
       { name: 'service', unit: 'text', text: 'the unit, without `.service`', isSubject: true },
