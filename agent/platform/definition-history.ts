@@ -2,6 +2,7 @@
  * The earlier versions of a feature's replicated definitions, as this node saw them. They are in its private folder, so the node that
  * changes a definition cannot also erase its history.
  */
+import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -11,6 +12,7 @@ import type { ActivityKind } from './activity.ts';
 import { type Author, authorSchema } from './author.ts';
 import type { Change } from './authority.ts';
 import type { Platform } from './feature.ts';
+import type { Principal } from './principal.ts';
 import { revertReport, type RevertReport } from './revert.ts';
 
 const FOLDER = 'history';
@@ -63,6 +65,15 @@ interface Options<Value> {
   describe(name: string, value: Value | null, before: Value | null): Change;
 }
 
+/** Names share 16 keys, so that these records never fill the feature's quota. */
+const attributionKey = (name: string): string => `trusted/changed-by/${createHash('sha256').update(name).digest('hex').slice(0, 1)}`;
+const attributionSubject = (name: string): string => `change of ${name}`;
+
+/** Add it to a transaction whose definition cannot say who changed it: a deletion, or a revert, which restores the earlier author. */
+export function attribution({ authority }: Platform, name: string, principal: Principal): { kind: 'put'; key: string; value: Author } {
+  return { kind: 'put', key: attributionKey(name), value: authority.sign(authority.forAdminWork(principal), attributionSubject(name)) };
+}
+
 export class DefinitionHistory<Value> {
   readonly #platform: Platform;
   readonly #options: Options<Value>;
@@ -77,9 +88,11 @@ export class DefinitionHistory<Value> {
   }
 
   /** Keeps a version that is new here, and reports it to the timeline and to Sentinel. Returns what it replaced. */
-  observe({ name, revision, value, author, subject }: Observed<Value>): Value | undefined {
+  observe(observed: Observed<Value>): Value | undefined {
+    const { name, revision, value } = observed;
     const { authority, activity, clock, members, node, store } = this.#platform;
     if ((this.#newest().get(name)?.revision ?? 0) >= revision) return undefined;
+    const { author, subject } = this.#attributed(observed) ?? observed;
     const [versions, key, now] = [this.#read(name), this.#options.keyOf(name), Math.round(clock.now().wall)];
     const [last, change] = [versions.at(-1), store.lastChange(key)];
     const before = (last?.value ?? null) as Value | null;
@@ -158,6 +171,12 @@ export class DefinitionHistory<Value> {
     if (!dryRun) for (const [name, value] of wanted) await write(name, value);
     const changes = Array.from(wanted, ([name, value]) => ({ name, action: value === null ? 'remove' : 'restore the earlier version' }));
     return revertReport(what, changes, skips);
+  }
+
+  #attributed({ name, revision }: Observed<Value>): { readonly author: Author; readonly subject: string } | undefined {
+    const entry = this.#platform.store.local.get(attributionKey(name));
+    const author = entry?.revision === revision ? authorSchema.safeParse(entry.value).data : undefined;
+    return author && { author, subject: attributionSubject(name) };
   }
 
   #newest(): Map<string, { readonly revision: number; readonly exists: boolean }> {

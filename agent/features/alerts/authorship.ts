@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { type Author, authorSchema } from '#agent/platform/author.ts';
-import { DefinitionHistory } from '#agent/platform/definition-history.ts';
+import { attribution, DefinitionHistory } from '#agent/platform/definition-history.ts';
 import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
@@ -106,6 +106,10 @@ export class Authorship {
     return (await store.requestApproval({ writes: [write, { kind: 'put', key: APPROVAL, value: uses }] }, reason)).request;
   }
 
+  async endSilence(id: string, principal: Principal, dryRun: boolean): Promise<void> {
+    await this.#platform.store.transact({ writes: [{ kind: 'delete', key: SILENCES + id }, attribution(this.#platform, SILENCE + id, principal)], dryRun });
+  }
+
   /** The settings before the current ones. */
   async previous(): Promise<AlertSettings> {
     await this.#platform.store.get(SETTINGS);
@@ -126,8 +130,8 @@ export class Authorship {
       { ...request, what: NAME },
       (name) => (name === NAME ? storedIn(this.#platform)?.raw : this.#silences().find(({ key }) => SILENCE + key === name)?.value) ?? null,
       async (name, raw) => {
-        if (raw !== null) await store.put(keyOf(name), raw);
-        else await (name === NAME ? this.apply(NO_SETTINGS, principal, false) : store.delete(keyOf(name)));
+        if (raw !== null) await store.transact({ writes: [{ kind: 'put', key: keyOf(name), value: raw }, attribution(this.#platform, name, principal)] });
+        else await (name === NAME ? this.apply(NO_SETTINGS, principal, false) : this.endSilence(name.slice(SILENCE.length), principal, false));
         authority.record(principal, { code: 'ALERT_RULES_CHANGED', text: 'a change to the alert rules was reverted' });
       },
     );

@@ -110,10 +110,10 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         });
         return silenceView({ ...silence, id });
       },
-      'alerts.unsilence': async ({ id, dryRun }) => {
+      'alerts.unsilence': async ({ id, dryRun }, { principal }) => {
         const silence = activeSilences().find((each) => each.id === id);
         if (silence === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no silence '${id}'`);
-        await store.silenceKeys.transact({ writes: [{ kind: 'delete', key: id }], dryRun });
+        await authorship.endSilence(id, principal, dryRun);
         return silenceView(silence);
       },
       'alerts.notify': ({ key = randomBytes(8).toString('hex'), ...notification }, { signal }) =>

@@ -1,4 +1,7 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import * as z from 'zod';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
@@ -35,6 +38,24 @@ test("a task with an operator's key is accounted to the operator", async () => {
   await robonet(attic, 'run --no-input --on shed -- true');
   expect(await robonet(laptop, 'sentinel explain attic')).toMatch(/tasks started: 1, for operator \S+ \(seen by shed\)/);
   expect(problems(shed).join()).not.toContain('attic started');
+});
+
+test("an admin's undo is not a change by the node that it went through", async () => {
+  await robonet(laptop, 'alerts silence --on laptop --for 1h');
+  const [{ key: id }] = laptop.platform('alerts').store.at('trusted/silences/', z.unknown()).local.list('').entries;
+  const files = { alerts: 'rules: [{ name: busy, when: cpu > 99 }]', workflow: 'name: nightly\nsteps: { one: { run: echo one } }' };
+  const [file, empty] = [join(laptop.directory, 'input.yaml'), join(laptop.directory, 'empty.yaml')];
+  for (const [command, text] of Object.entries(files)) {
+    writeFileSync(file, text);
+    await robonet(laptop, `${command} apply ${file}`);
+  }
+  writeFileSync(empty, 'rules: []');
+  for (const line of [`alerts apply ${empty}`, `alerts unsilence ${id}`, 'workflow remove nightly'])
+    expect(await withoutKey(shed, line)).toMatchObject({ code: 0 });
+  expect(await robonet(attic, 'sentinel undo shed --since 1h --yes')).toContain('Reverted alert rules: 2, workflows: 1.');
+  await robonet(attic, `alerts unsilence ${id}`);
+  expect(await robonet(laptop, 'sentinel undo attic --since 1h --dry-run')).toContain('would revert no change');
+  expect(problems(laptop).join()).not.toContain('attic changed');
 });
 
 test("a banned node's changes are listed, and reverted only with confirmation", async () => {

@@ -1,7 +1,7 @@
 /** Follows the changes to saved workflows, so that they appear in the timeline and can be undone. */
 import { stepOf } from '#agent/features/plans/graph.ts';
 import type { Author } from '#agent/platform/author.ts';
-import { DefinitionHistory } from '#agent/platform/definition-history.ts';
+import { attribution, DefinitionHistory } from '#agent/platform/definition-history.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import type { RevertReport } from '#agent/platform/revert.ts';
@@ -77,7 +77,8 @@ export class History {
       (name) => this.#saved(repository.saved.get(name)),
       async (name, saved) => {
         const now = Math.round(this.#platform.clock.now().wall);
-        await repository.commit(saved === null ? this.removal(name, principal) : repository.save(saved.workflow, saved.record, now));
+        const writes = saved === null ? this.removal(name, principal) : repository.save(saved.workflow, saved.record, now);
+        await repository.commit([...writes, attribution(this.#platform, name, principal)]);
         this.#platform.authority.record(principal, { code: 'WORKFLOW_REVERTED', text: `a change to workflow ${name} was reverted`, data: { name } });
       },
     );
