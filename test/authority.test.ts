@@ -212,6 +212,17 @@ describe('authority', { timeout: 120_000 }, () => {
     expect(await mesh.agents[1].robonet(['alerts', 'apply', path])).toMatchObject({ code: 0 });
     await keyless(0).call('alerts.notify', { source: 'test', summary: 'again', severity: 'critical' });
     await eventually(() => expect(webhook.requests[0].headers.authorization).toBe('Bearer db-password-4711'));
+
+    const span = { node: mesh.agents[1].node.status().self.aid, since: Date.now() };
+    await keyless(1).call('alerts.apply', { settings: settings([]) });
+    for (const dryRun of [true, false])
+      expect(await keyless(0).call('alerts.revert-node', { ...span, dryRun })).toMatchObject({
+        reverted: 1,
+        skips: [{ reason: expect.stringContaining('robonet alerts adopt') }],
+      });
+    expect(codes()).toContain('ALERT_RECEIVERS_SUSPENDED');
+    expect(await mesh.agents[0].robonet(['alerts', 'adopt'])).toMatchObject({ code: 0 });
+    await eventually(() => expect(codes()).not.toContain('ALERT_RECEIVERS_SUSPENDED'));
     webhook.close();
   });
 

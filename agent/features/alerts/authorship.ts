@@ -45,8 +45,9 @@ function settingsIn(raw: unknown): AlertSettings | undefined {
   return stored && fromStored(stored);
 }
 
-function storedIn({ store }: Platform): Stored | undefined {
-  const entry = store.local.get(SETTINGS);
+const storedIn = ({ store }: Platform): Stored | undefined => storedOf(store.local.get(SETTINGS));
+
+function storedOf(entry: { readonly value: unknown; readonly revision: number } | undefined): Stored | undefined {
   const settings = settingsIn(entry?.value);
   if (entry === undefined || settings === undefined) return undefined;
   const raw = entry.value as Stored['raw'];
@@ -126,15 +127,18 @@ export class Authorship {
     const { store, authority } = this.#platform;
     await store.get(SETTINGS);
     this.#observe();
-    return this.#history.revert(
-      { ...request, what: NAME },
-      (name) => (name === NAME ? storedIn(this.#platform)?.raw : this.#silences().find(({ key }) => SILENCE + key === name)?.value) ?? null,
-      async (name, raw) => {
-        if (raw !== null) await store.transact({ writes: [{ kind: 'put', key: keyOf(name), value: raw }, attribution(this.#platform, name, principal)] });
-        else await (name === NAME ? this.apply(NO_SETTINGS, principal, false) : this.endSilence(name.slice(SILENCE.length), principal, false));
-        authority.record(principal, { code: 'ALERT_RULES_CHANGED', text: 'a change to the alert rules was reverted' });
-      },
-    );
+    const currentOf = (name: string): Stored['raw'] | null =>
+      (name === NAME ? storedIn(this.#platform)?.raw : this.#silences().find(({ key }) => SILENCE + key === name)?.value) ?? null;
+    // A revert makes a new revision, which no approval covers.
+    const restored = storedOf({ value: this.#history.planRevert(request, currentOf).wanted.get(NAME), revision: -1 });
+    const report = await this.#history.revert({ ...request, what: NAME }, currentOf, async (name, raw) => {
+      if (raw !== null) await store.transact({ writes: [{ kind: 'put', key: keyOf(name), value: raw }, attribution(this.#platform, name, principal)] });
+      else await (name === NAME ? this.apply(NO_SETTINGS, principal, false) : this.endSilence(name.slice(SILENCE.length), principal, false));
+      authority.record(principal, { code: 'ALERT_RULES_CHANGED', text: 'a change to the alert rules was reverted' });
+    });
+    if (restored === undefined || !restored.settings.receivers.some(hasSecret) || mayUseSecrets(this.#platform, restored)) return report;
+    const skip = { name: 'the approval of alert receivers with a secret', reason: `they get nothing without it. ${ADOPT}` };
+    return { ...report, skipped: report.skipped + 1, skips: [skip, ...report.skips] };
   }
 
   dependants(holder: Holder): Dependant[] {
