@@ -65,4 +65,5 @@ test("a banned node's changes are listed, and reverted only with confirmation", 
   expect(await laptop.robonet(['sentinel', 'undo', 'shed', '--since', '1h'])).toMatchObject({ code: 64, err: expect.stringContaining('Add --yes.') });
   expect(await robonet(laptop, 'sentinel undo shed --since 1h --yes')).toContain('Reverted kv values: 1.');
   expect(await robonet(laptop, 'kv get pump')).toBe('on');
+  await eventually(async () => expect(await robonet(laptop, 'timeline')).toMatch(/the changes of shed \(kv values: 1\) were reverted by \S+ on laptop/));
 });

@@ -101,6 +101,7 @@ export const contract = {
     SENTINEL_QUARANTINE: 'a member gets no work, starts none and approves nothing; the operator can still reach it',
     SENTINEL_DISCONNECT: "a quorum of observers agreed to close a member's links for a time",
     SENTINEL_NORMAL: 'an alert or restriction has ended',
+    SENTINEL_UNDO: "`robonet sentinel undo` reverted a member's changes",
     SENTINEL_WITHHELD: 'a safeguard or the observe-only mode prevented a quarantine',
     SENTINEL_DOUBT: 'the network or this node is the likely cause, so no alert escalates',
     SENTINEL_REFUTED: "no quorum confirmed a member's accusation, and its reports lose weight",

@@ -65,7 +65,11 @@ export function start(platform: Platform): Service<'sentinel'> {
           revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun, includeUnverified }, signal);
         if (!dryRun && principal.proof === undefined && observer.mesh?.self.isConsole !== true) refuseMassRevert((await revert(true)).reports);
         const linkedMs = Math.max(0, ...observer.peers.map(({ sample: { linkAgeMs } }) => linkAgeMs ?? 0));
-        return { aid, name, until, connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null, ...(await revert(dryRun)) };
+        const result = await revert(dryRun);
+        const counts = result.reports.filter(({ reverted }) => reverted > 0).map(({ what, reverted }) => `${what}: ${reverted}`);
+        if (!dryRun && counts.length > 0)
+          platform.authority.record(principal, { code: 'SENTINEL_UNDO', text: `the changes of ${name} (${counts.join(', ')}) were reverted` });
+        return { aid, name, until, connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null, ...result };
       },
       'sentinel.dependants': ({ node, isBan }) => {
         const name = members.list().find(({ aid }) => aid === node)?.name;
