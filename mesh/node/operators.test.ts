@@ -108,6 +108,7 @@ describe('operators', () => {
     run(laptop, valid);
     until(pis[0], request, 'done');
     expect(auditLog(crypto, pis[0].swarm.log()).commands.at(-1)).toMatchObject({ id: request, operators: ['ada'] });
+    expect(pis[0].events.findLast(({ code }) => code === 'COMMAND_DONE').text).toContain('asked by laptop, signed by ada)');
   });
 
   test('Q-30: neither a user nor a revoked admin confirms anything', () => {

@@ -7,7 +7,7 @@ import { hasSay } from '#mesh/approvals/certificate.ts';
 import { DecisionCollector } from '#mesh/approvals/collector.ts';
 import { type Decision, encodeDecisions, makeDecision, packDecision, unpackDecision } from '#mesh/approvals/decision.ts';
 import { voterOf } from '#mesh/approvals/electorate.ts';
-import { adminsNeeded, confirmedBy } from '#mesh/approvals/endorsement.ts';
+import { adminsNeeded, confirmedBy, signersOf } from '#mesh/approvals/endorsement.ts';
 import { judgeRequest, type VoterJudgement } from '#mesh/approvals/judge.ts';
 import { hasAdmin } from '#mesh/approvals/operators.ts';
 import { requestText } from '#mesh/approvals/request.ts';
@@ -269,7 +269,9 @@ export class Approver {
     // A sole voter's commands and a member's commands about itself are reported through their effects.
     if (mesh.electorate.voters.length === 1 || operationOf(order.operation)?.own === true) return;
     const data = { request: hex(request.id), operation: order.operation };
-    const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#node.nameOf(by)})`;
+    const signers = signersOf(mesh.approvals, effect.state);
+    const signed = signers.length === 0 ? '' : `, signed by ${signers.join(', ')}`;
+    const what = `${orderWords(mesh.ledger, order)} (${requestText(request.id)}, asked by ${this.#node.nameOf(by)}${signed})`;
     const names = (decided?.set.decisions ?? []).map(({ voter }) => this.#node.nameOf(aidText(voter))).join(', ');
     const { cancellation } = effect.state;
     if (cancellation !== null && effect.kind !== 'confirmed') {
