@@ -35,10 +35,12 @@ export class ChangeReports {
     for (const key of this.#batches.keys()) this.#record(key);
   }
 
-  #count({ kind, target, source, via }: Change): void {
+  #count({ kind, target, source, author, via }: Change): void {
     if (!target.isCurrent) return;
     const sender = this.#platform.members.list().find(({ aid }) => aid === source.from);
-    const isOthers = target.writer !== writerOf(source.from) && target.writerName !== sender?.name;
+    // An operator's laptop writes through any member, which does not make the objects that member's own.
+    const isOperators = target.statedOperator !== undefined && target.via !== 's3' && author !== target.author;
+    const isOthers = isOperators || (target.writer !== writerOf(source.from) && target.writerName !== sender?.name);
     // Only the sender knows whether a request came through S3. restic and rclone delete in bulk, but mostly what came through S3 too.
     const hasExcuse = via === 's3' && kind !== 'overwritten';
     const details = { operator: source.operator, harmsOthers: isOthers && !(hasExcuse && target.via === 's3'), hasExcuse };

@@ -157,6 +157,25 @@ test("holders count a node's overwrites, and its changes are reverted", async ()
   expect(await get(b, 'kept')).toEqual(photo);
 });
 
+test("what an operator stored through a node is not that node's own", async () => {
+  const file = join(mesh.folder, 'letter');
+  writeFileSync(file, 'good');
+  for (const name of ['relayed/one', 'relayed/two']) expect((await store(c, 'put', file, name)).code).toBe(0);
+  const seen = [];
+  const unsubscribe = a.platform('objects').activity.subscribe((_from, kind, { harmsOthers }) => seen.push([kind, harmsOthers]));
+  await put(c, 'relayed/one', 'bad');
+  await put(c, 'relayed/one', 'worse');
+  await withoutKey(c, 'rm', '--purge', 'relayed/two');
+  await eventually(() =>
+    expect(seen).toEqual([
+      ['overwrites', true],
+      ['overwrites', false],
+      ['deletions', true],
+    ]),
+  );
+  unsubscribe();
+});
+
 test('a quarantined writer is told so', async () => {
   const restrict = (entries) => [a, b].forEach(({ node }) => node.restrict(new Map(entries)));
   await put(c, 'before', 'x');
