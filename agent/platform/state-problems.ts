@@ -2,9 +2,10 @@
 import type { Problem } from './health.ts';
 import type { Loss } from './state/state.ts';
 
-/** By feature: what a lost file held, and how it comes back. */
+/** By file or by feature: what a lost file held, and how it comes back. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {
-  secrets: ['the key that opens its secrets', 'Set the secrets again that this node needs.'],
+  'secrets/node.key': ['the key that opens its secrets', 'Set the secrets again that this node needs.'],
+  'secrets/masked.json': ['the former values of secrets, which it masked in old logs', 'Check that no former value is still valid.'],
   tasks: ['some queued tasks, results or skill grants', 'Start missing tasks again, and grant its skills again.'],
   workflows: ['some local schedules or admin authorizations', 'Apply the workflows again that were submitted on this node.'],
   forge: ['its model servers or token counts', 'Add any model server again that is missing.'],
@@ -18,7 +19,8 @@ export function lossProblem({ feature, name, kind, isRebuilding }: Loss, nodeNam
   const common = { severity: 'warning', subject: `${feature}/${name}` } as const;
   if (isRebuilding)
     return { ...common, code: 'STATE_REBUILDING', text: `${found}; it is being rebuilt`, next: 'Keep the other nodes online. This clears by itself.' };
-  const [lost, next] = (name.includes('endpoint') ? ENDPOINT_ADVICE : ADVICE[feature]) ?? ['what only that file held', 'Check the disk if this recurs.'];
+  const advice = name.includes('endpoint') ? ENDPOINT_ADVICE : (ADVICE[common.subject] ?? ADVICE[feature]);
+  const [lost, next] = advice ?? ['what only that file held', 'Check the disk if this recurs.'];
   return {
     ...common,
     code: 'STATE_LOST',
