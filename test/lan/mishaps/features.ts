@@ -5,13 +5,15 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Host } from '../lab/host/host.ts';
 import { startPacedModel } from '../stage/models.ts';
+import { startReceiver } from '../stage/monitoring.ts';
 import { APP_USE } from './app.ts';
 import { type FeatureUse, PIS, USB_DISK, robonet, sh } from './mesh.ts';
 
 export const SECRET = 'correct horse';
 const ON_PIS = PIS.map((name) => `--on ${name}`).join(' ');
 const MODEL_PORT = 11434;
-const MODEL_RUNS_FOR_MS = 24 * 3_600_000;
+const SERVERS_RUN_FOR_MS = 24 * 3_600_000;
+const FLOATING_ADDRESS = '10.77.0.250';
 
 const onLaptop =
   (script: string): FeatureUse['setUp'] =>
@@ -92,6 +94,11 @@ export const FEATURE_USES: readonly FeatureUse[] = [
         : expect(await sh(host, 'curl -m 25 -sSf http://127.0.0.1:8080/')).toBe(SECRET),
   },
   {
+    name: 'floating address',
+    setUp: onLaptop(`robonet service update web --address ${FLOATING_ADDRESS} --publish-port 81:8080 --yes`),
+    use: async (host) => expect(await sh(host, `timeout 20 busybox wget -qO- http://${FLOATING_ADDRESS}:81/`)).toBe(SECRET),
+  },
+  {
     name: 'config',
     setUp: ({ laptop }) => robonet(laptop, 'config set tasks_per_user 9'),
     use: async (host) => expect(await robonet(host, 'config get tasks_per_user')).toMatch(/\b9\b/),
@@ -116,8 +123,13 @@ export const FEATURE_USES: readonly FeatureUse[] = [
   },
   {
     name: 'monitoring',
-    setUp: onLaptop(`printf 'rules:\\n  - { name: swapping, when: memory > 99.9, for: 1h }\\n' > alerts.yaml; robonet alerts apply alerts.yaml`),
+    setUp: async ({ laptop }) => {
+      const { url } = startReceiver(laptop, { timeoutMs: SERVERS_RUN_FOR_MS });
+      await laptop.writeFile('/srv/alerts.yaml', `receivers: [{ ntfy: '${url}/home' }]\nrules: [{ name: swapping, when: memory > 99.9, for: 1h }]\n`);
+      await sh(laptop, 'robonet alerts apply alerts.yaml');
+    },
     use: async (host) => {
+      await robonet(host, 'alerts test');
       await robonet(host, `metrics ${host.name} --since 10m`);
       await robonet(host, `logs --on ${host.name} --since 10m`);
       expect(await robonet(host, 'alerts rules')).toContain('swapping');
@@ -134,7 +146,7 @@ export const FEATURE_USES: readonly FeatureUse[] = [
   {
     name: 'forge',
     setUp: async ({ laptop }) => {
-      await startPacedModel(laptop, MODEL_PORT, { text: 'You said: {prompt}', msPerToken: 1 }, MODEL_RUNS_FOR_MS);
+      await startPacedModel(laptop, MODEL_PORT, { text: 'You said: {prompt}', msPerToken: 1 }, SERVERS_RUN_FOR_MS);
       await robonet(laptop, `forge add localhost:${MODEL_PORT} --on laptop`);
     },
     use: async (host, tag) => expect(await robonet(host, `forge ask ${tag}`)).toContain(tag),

@@ -17,8 +17,8 @@ export async function until(what: string, check: () => unknown, withinMs = 120_0
   return Math.round((await waitFor(what, { withinMs, everyMs: 200 }, look)).elapsedMs);
 }
 
-export function startReceiver(host: Host) {
-  const server = host.startOnNetwork([process.execPath, '-e', RECEIVER], LIFETIME);
+export function startReceiver(host: Host, lifetime = LIFETIME) {
+  const server = host.startOnNetwork([process.execPath, '-e', RECEIVER], lifetime);
   const bodies = (path: string): string[] =>
     (server.stdout().match(/.+(?=\n)/g) ?? []).map((line) => JSON.parse(line)).flatMap(({ url, body }) => (url.startsWith(path) ? [body] : []));
   return { url: `http://${host.address}:8080`, bodies, stop: () => void server.child.kill() };
