@@ -7,7 +7,8 @@ import { catalogue } from '#core/errors/catalogue.ts';
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
-const sources = [...typescriptOf(readTree(resolve(import.meta.dirname, '..')))].filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
+const tree = [...typescriptOf(readTree(resolve(import.meta.dirname, '..')))];
+const sources = tree.filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
 const contracts = await Promise.all(features.map(contractOf));
 const names = features.map(({ name }) => name);
 const methodsOf = ({ api, rpc }) => Object.keys({ ...api, ...rpc });
@@ -44,6 +45,12 @@ test('methods, error codes and JSON documents are declared once', async () => {
   const documents = await Promise.all(features.map(async (feature) => Object.keys((await feature.documents?.())?.documents ?? {})));
   const codes = [catalogue, ...contracts.map(({ errors = {} }) => errors)].flatMap(Object.keys);
   for (const all of [contracts.flatMap(methodsOf), codes, documents.flat()]) expect(all.filter((name, index) => all.indexOf(name) !== index)).toEqual([]);
+});
+
+test('an effect that says that nothing was done has the flag changedNothing', () => {
+  const unflagged = /effect: (['"])(?:Nothing (?:was|has) |No \w+ was )(?:(?!\1).)*\1(?!,\s+changedNothing: true)/g;
+  const files = tree.filter(([path]) => /^(agent|core|mesh)\//.test(path) && !isTest(path) && !path.endsWith('/provision-faults.ts'));
+  expect(files.flatMap(([path, text]) => (text.match(unflagged) ?? []).map((effect) => `${path}: ${effect}`))).toEqual([]);
 });
 
 test('a prefixed method belongs to the feature it names', () => {

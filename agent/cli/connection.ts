@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
@@ -51,10 +51,7 @@ export function localClient(invocation: Invocation): AgentClient {
 /** A fault's effect describes one step. "Nothing was changed" would be false of a command whose earlier steps succeeded. */
 export function withEarlierSteps(error: unknown, invocation: Invocation): unknown {
   const hasChanged = [clients, localClients].some((known) => known.get(invocation)?.hasChanged() === true);
-  if (!hasChanged || !isFault(error) || !/^Nothing (?:was|has) /.test(error.effect)) return error;
-  const { code, title, why, retry, exit, next, message } = error;
-  const effect = `The earlier steps of this command stay in effect. In the step that failed, n${error.effect.slice(1)}`;
-  return new Fault({ code, title, why, retry, exit, effect, next }, message, { cause: error.cause ?? error });
+  return hasChanged && isFault(error) && error.changedNothing ? afterEarlierSteps(error) : error;
 }
 
 function selectClient(socket: string | undefined, name: string | undefined, env: Environment, avoided?: string): AgentClient {

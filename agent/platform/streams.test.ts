@@ -5,7 +5,9 @@ import { features } from '#agent/features.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
-const errors = defineErrors({ 'RN-DEMO-001': { title: 'negative', why: '', effect: 'None.', next: 'Use a positive number.', retry: 'never', exit: 65 } });
+const errors = defineErrors({
+  'RN-DEMO-001': { title: 'negative', why: '', effect: 'None.', changedNothing: true, next: 'Use a positive number.', retry: 'never', exit: 65 },
+});
 const contract = {
   streams: {
     'demo.scale': { summary: '', access: 'work', input: z.object({ by: z.number() }), upload: z.number(), output: z.number() },
@@ -48,6 +50,7 @@ describe.each(['shed', 'attic'])('a stream from attic to %s', (node) => {
     await expect(all(node, 'demo.scale', { by: 2 }, { upload: [-1] })).rejects.toMatchObject({
       code: 'RN-DEMO-001',
       exit: 65,
+      changedNothing: true,
       message: `${node}: -1 is negative`,
     });
     function* broken() {

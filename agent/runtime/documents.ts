@@ -26,7 +26,7 @@ export const documents = {
   }).describe('`version`'),
   error: documentOf('error', {
     error: z.strictObject({
-      code: text.describe('ERRORS.md'),
+      code: text.describe('a code of [errors.md](errors.md)'),
       message: text,
       effect: text.describe('what was left unchanged, or done'),
       next: text.describe('suggested next step'),

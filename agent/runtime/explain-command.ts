@@ -25,7 +25,8 @@ export async function explain(features: readonly Feature[], invocation: Invocati
   }
   const entry = faults[code];
   if (entry !== undefined) {
-    output.document('explanation', { code, kind: 'fault', ...entry });
+    const { title, why, effect, next, retry, exit } = entry;
+    output.document('explanation', { code, kind: 'fault', title, why, effect, next, retry, exit });
     output.line(
       `${code}: ${entry.title}`,
       ...renderPairs(

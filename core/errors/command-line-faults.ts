@@ -6,6 +6,7 @@ export const commandLineFaults = {
     title: 'invalid command line',
     why: 'A command, option or argument is unknown, missing or invalid.',
     effect: 'Nothing was done.',
+    changedNothing: true,
     next: 'Run the same command with --help.',
     retry: 'never',
     exit: EXIT.usage,

@@ -8,6 +8,8 @@ export interface FaultEntry {
   readonly why: string;
   /** What was, and was not, changed when it is reported. */
   readonly effect: string;
+  /** Set if `effect` says that nothing was done. A command whose earlier steps succeeded then limits that claim to the failed step. */
+  readonly changedNothing?: boolean;
   /** What the user should do next. */
   readonly next: string;
   readonly retry: 'never' | 'later' | 'now';

@@ -25,17 +25,18 @@ export class Fault extends Error {
   readonly why: string;
   readonly retry: FaultEntry['retry'];
   readonly effect: string;
+  readonly changedNothing: boolean;
   readonly next: string;
   readonly exit: ExitCode;
 
   /**
    * @param message what went wrong, subject first, with the numbers ("frame of 9 437 184 bytes exceeds the limit of …")
-   * @param particulars override the catalogue's general `effect`, `next` and `retry` with what is known here
+   * @param particulars override the catalogue's general `effect`, `next` and `retry` with what is known here; an `effect` needs its own `changedNothing`
    */
   constructor(
     kind: FaultCode | DeclaredError,
     message: string,
-    particulars: { effect?: string; next?: string; retry?: FaultEntry['retry']; cause?: unknown } = {},
+    particulars: { effect?: string; changedNothing?: boolean; next?: string; retry?: FaultEntry['retry']; cause?: unknown } = {},
   ) {
     super(message, particulars.cause === undefined ? undefined : { cause: particulars.cause });
     const entry: DeclaredError = typeof kind === 'string' ? { ...catalogue[kind], code: kind } : kind;
@@ -44,6 +45,7 @@ export class Fault extends Error {
     this.title = entry.title;
     this.retry = particulars.retry ?? entry.retry;
     this.effect = particulars.effect ?? entry.effect;
+    this.changedNothing = (particulars.effect === undefined ? entry : particulars).changedNothing ?? false;
     this.next = particulars.next ?? entry.next;
     this.exit = entry.exit;
   }
@@ -59,6 +61,12 @@ export function isFault(error: unknown, code?: DeclaredError['code']): error is 
   return error instanceof Error && error.name === 'Fault' && (code === undefined || (error as Fault).code === code);
 }
 
+/** The fault of one step, as that of a command whose earlier steps succeeded. */
+export function afterEarlierSteps(fault: Fault): Fault {
+  const effect = `The earlier steps of this command stay in effect. In the step that failed, ${fault.effect.charAt(0).toLowerCase()}${fault.effect.slice(1)}`;
+  return new Fault(fault, fault.message, { effect, cause: fault.cause ?? fault });
+}
+
 /** Rebuilds a fault from the error report of the agent or of another node. */
 export function faultFromReport(report: unknown): Fault {
   const fields: Readonly<Record<string, unknown>> = typeof report === 'object' ? { ...report } : {};
@@ -66,8 +74,10 @@ export function faultFromReport(report: unknown): Fault {
   const [code, message, effect, next] = [text('code'), text('message'), text('effect'), text('next')];
   const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
-  if (isFaultCode(code)) return new Fault(code, message, { effect, next, retry: retry ?? catalogue[code].retry });
+  // Agents of release 0.1.0 send no flag.
+  const changedNothing = typeof fields['changedNothing'] === 'boolean' ? fields['changedNothing'] : /^Nothing (?:was|has) /.test(effect);
+  if (isFaultCode(code)) return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry });
   if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
-    return new Fault({ code: `RN-${code.slice(3)}`, title: message, why: '', effect, next, retry, exit }, message);
+    return new Fault({ code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, retry, exit }, message);
   return new Fault('RN-AGENT-009', `the agent reports ${code === '' ? 'an error' : code}: ${message}`);
 }

@@ -14,6 +14,7 @@ export const httpFaults = {
     title: 'the TLS certificate cannot be used',
     why: 'A file is unreadable or not PEM, the key is encrypted, or the key belongs to another certificate.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: 'Pass a PEM certificate with --tls-cert and its unencrypted key with --tls-key, or omit both for a self-signed certificate.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -63,7 +63,10 @@ export class FederationService implements Federation {
     // Refuse here, because the log would reject the entry but still store it.
     const next = this.#sites.known.get(aidText(way[1] ?? to));
     if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax)
-      throw new Fault('RN-MESH-084', `${next.waiting.length} messages are already queued for ${next.name}`, { effect: 'Nothing was sent.' });
+      throw new Fault('RN-MESH-084', `${next.waiting.length} messages are already queued for ${next.name}`, {
+        effect: 'Nothing was sent.',
+        changedNothing: true,
+      });
     const id = this.#port.entropy(SITE_MESSAGE_ID_BYTES);
     await this.#port.enter({ kind: 'site-ask', letter: { way, id, content: { kind: 'ask', job, body: args } }, by });
     return id;

@@ -75,6 +75,7 @@ export class IdentityKeeper {
     if (digest !== this.nextKey.digest)
       throw new Fault('RN-MESH-060', `the key with the digest ${digest.slice(0, 16)}… is not the next key of this device`, {
         effect: 'Nothing was deleted.',
+        changedNothing: true,
         next: 'The identity may have been rotated since: export the next key again.',
       });
     await this.#store({ ...this.#identity, nextSeed: null, nextKeyPlace: place }, 'wipe former');

@@ -81,7 +81,11 @@ function noteMissingKey({ env, output }: VerbContext): void {
 
 function failureOf(view: CommandView): Fault {
   const code = view.outcomes.some(({ result }) => result !== 'done') ? 'RN-ACT-003' : 'RN-MESH-072';
-  return new Fault(code, failureWords(view), view.phase === 'vetoed' || view.phase === 'expired' ? { effect: 'Nothing was changed.' } : {});
+  return new Fault(
+    code,
+    failureWords(view),
+    view.phase === 'vetoed' || view.phase === 'expired' ? { effect: 'Nothing was changed.', changedNothing: true } : {},
+  );
 }
 
 /** Signs if the user is an admin whose key is available, and the request is the one that the command asked for. */

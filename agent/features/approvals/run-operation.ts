@@ -44,5 +44,5 @@ export async function confirm(signal: AbortSignal): Promise<void> {
   // Ctrl-C and Ctrl-D reject the question.
   const answer = await terminal.question('Continue? [y/N] ', { signal }).catch(() => '');
   terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.' });
+  if (!/^y(es)?$/i.test(answer.trim())) throw new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });
 }

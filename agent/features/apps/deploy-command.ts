@@ -41,6 +41,7 @@ export async function update(invocation: Invocation, context: VerbContext): Prom
   if (deployment.changes.includes(RETRY_LINE))
     throw new Fault(contract.errors['RN-SERVICE-003'], printable(`${app.name} has no newer images, and is stalled: ${app.stalled ?? 'this version failed'}`), {
       effect: 'Nothing was changed.',
+      changedNothing: true,
       next: `Read \`robonet app logs ${app.name}\`. Then run \`robonet app up\` to correct or retry it, or \`robonet app rollback ${app.name}\`.`,
     });
   return carryOut(client, deployment, invocation, context);

@@ -14,6 +14,7 @@ export const errors = defineErrors({
     title: 'the app or container does not exist',
     why: 'No app or container has this name, or the app was taken down.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: 'Run `robonet app list`.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -6,6 +6,7 @@ export const errors = defineErrors({
     title: 'the drill cannot run now',
     why: 'A drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. Only one runs at a time.',
     effect: 'No fault was injected.',
+    changedNothing: true,
     next: 'Check `robonet status`, then try again.',
     retry: 'later',
     exit: EXIT.unavailable,

@@ -16,6 +16,7 @@ export const errors = defineErrors({
     title: 'unknown model or striker',
     why: 'Nothing of this name is registered on a reachable node.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: '`robonet forge list` shows the names.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -57,7 +57,7 @@ export class LocalStrikers {
       return this.find(config.name).report;
     }
     const next = `Start the server, and give its URL as ${this.#platform.members.self().name} reaches it.`;
-    throw new Fault(errors['RN-FORGE-006'], trial.failure.message, { effect: 'Nothing was added.', next });
+    throw new Fault(errors['RN-FORGE-006'], trial.failure.message, { effect: 'Nothing was added.', changedNothing: true, next });
   }
 
   remove(name: string): StrikerReport {

@@ -73,6 +73,7 @@ async function inspect(path: string, isInStore: boolean): Promise<{ readonly siz
     if (isInStore && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw new Fault(errors['RN-FORGE-007'], `cannot use ${path}: ${fileTrouble(error)}`, {
       effect: 'Nothing was changed.',
+      changedNothing: true,
       next: 'Give the path of a .gguf model.',
     });
   }

@@ -89,6 +89,7 @@ function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): s
   if (invocation.flag('alone')) return given.json;
   throw new Fault('RN-CLI-001', `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this device`, {
     effect: 'Nothing was changed. Two conflicting rotations would ban that identity permanently.',
+    changedNothing: true,
     next: 'Run `robonet identity document NAME > FILE` on a member and pass --identity FILE here. If no member is left, pass --alone.',
   });
 }

@@ -162,7 +162,7 @@ describe('robonet do', () => {
     const sentence = 'run the skill shed-work on shed, then reboot attic';
     const { id } = JSON.parse((await said('--plan', '--json', sentence)).out);
     expect((await agent.robonet(['do', sentence, '--confirm', id])).err).toMatch(
-      /effect +The earlier steps were done. This step changed nothing.\n +next +Check the names in the sentence.*\n +code +RN-ACT-001/,
+      /effect +The earlier steps of this command stay in effect. In the step that failed, nothing was changed.\n +next +Check the names in the sentence.*\n +code +RN-ACT-001/,
     );
   });
 

@@ -9,7 +9,7 @@ import { type Graph, stagesOf, stepOf, stepsOf, stepWords } from '#agent/feature
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -129,10 +129,9 @@ async function runNow(
 
 /** The fault of one step, reworded for the whole sentence, which has no --on. */
 function inSentence(fault: Fault, hasActed: boolean): Fault {
-  const effect = hasActed ? `The earlier steps were done. ${fault.effect.replace('Nothing was changed', 'This step changed nothing')}` : fault.effect;
   const next = fault.next.includes('--on') ? 'Check the names in the sentence, or name other nodes.' : fault.next;
-  const { code, title, why, retry, exit, message } = fault;
-  return new Fault({ code, title, why, retry, exit, effect, next }, message, { cause: fault });
+  const reworded = new Fault(fault, fault.message, { next, cause: fault });
+  return hasActed ? afterEarlierSteps(reworded) : reworded;
 }
 
 function effectOf(graph: Graph): string {

@@ -6,6 +6,7 @@ export const errors = defineErrors({
     title: 'there is no trace for this id',
     why: 'The id is mistyped or ambiguous, or the nodes have dropped its steps. They keep the latest 2,000 until they restart.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: 'Copy the id from `robonet tasks`, `robonet audit` or `robonet federation`.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -46,6 +46,7 @@ export async function start({ node, settings, liveSettings, api, use, fatal, mem
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
           throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`, {
             effect: 'No mesh was created.',
+            changedNothing: true,
           });
         }
         await node.found(request);

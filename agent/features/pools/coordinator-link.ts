@@ -48,6 +48,7 @@ export class CoordinatorLink {
     throw new Fault(errors['RN-POOL-003'], 'this node is not in a mesh', {
       retry: 'never',
       effect: 'Nothing was changed.',
+      changedNothing: true,
       next: 'Run `robonet init` or `robonet join`.',
     });
   }

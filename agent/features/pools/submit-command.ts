@@ -22,7 +22,7 @@ import { runInOrder } from './ordered-run.ts';
 /** All input is checked before the first job is submitted, so it is held in memory. */
 const INPUT_BYTES_MAX = 64 * 1024 * 1024;
 const COMPARED_PER_CALL = 400;
-const UNCHANGED = { effect: 'No job was submitted.' };
+const UNCHANGED = { effect: 'No job was submitted.', changedNothing: true };
 
 export async function submit(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;

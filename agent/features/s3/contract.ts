@@ -11,6 +11,7 @@ export const errors = defineErrors({
     title: 'the S3 key cannot be added or removed',
     why: 'Its name is taken or unknown, or the mesh has too many keys.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: '`robonet store s3-key list` shows the keys.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -19,6 +19,7 @@ export function refuseMassRevert(reports: readonly RevertReport[]): void {
   if (count <= LIMITS.harmMax) return;
   throw new Fault('RN-MESH-131', `reverting ${count} objects needs an operator's key`, {
     effect: 'Nothing was reverted.',
+    changedNothing: true,
     next: 'Run this command where your operator key is, or on the node that created the mesh.',
   });
 }

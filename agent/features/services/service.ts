@@ -70,7 +70,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const hostsOf = (name: string): readonly [string, ...string[]] => {
     records.find(name);
     const [first, ...others] = records.placementOf(name).replicas.flatMap(({ node }) => (nodes.isOnline(node) ? [node] : []));
-    if (first === undefined) throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, { effect: 'Nothing was changed.' });
+    if (first === undefined)
+      throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, { effect: 'Nothing was changed.', changedNothing: true });
     return [first, ...others];
   };
   const checkRights = (name: string, principal: Principal, action: string): void => {

@@ -31,6 +31,7 @@ export const errors = defineErrors({
     title: 'the shell or connection was not opened',
     why: 'The node runs no work or has too many open, the approval was used or has expired, or nothing listens on the port.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: 'Remove the cause, and run the command again.',
     retry: 'never',
     exit: EXIT.failed,

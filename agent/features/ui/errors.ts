@@ -14,6 +14,7 @@ export const errors = defineErrors({
     title: 'the page is out of date',
     why: 'The panel, button or plan no longer exists, or your role does not allow it.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: 'Check what the page shows now.',
     retry: 'never',
     exit: EXIT.badInput,

@@ -63,7 +63,11 @@ export async function unpackRelease(
     await rm(target, { force: true });
     if (isFault(error) || !(error instanceof Error) || !('code' in error)) throw error;
     if (error.code === 'ENOSPC')
-      throw new Fault('RN-MESH-106', `not enough disk space for ${source.file} next to ${target}`, { cause: error, effect: 'Nothing was changed.' });
+      throw new Fault('RN-MESH-106', `not enough disk space for ${source.file} next to ${target}`, {
+        cause: error,
+        effect: 'Nothing was changed.',
+        changedNothing: true,
+      });
     throw new Fault('RN-AGENT-024', `${source.file} cannot be unpacked: ${error.message}`, { cause: error });
   }
 }

@@ -28,6 +28,7 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
     if (outdated.length > 0)
       throw new Fault('RN-AGENT-028', `no node can be updated to ${what} now`, {
         effect: 'Nothing was changed.',
+        changedNothing: true,
         next: outdated.some(({ node }) => node.self || node.liveness === 'up')
           ? 'Run `sudo robonet update --file FILE` on one node of each processor type, or upgrade over SSH with `provision --upgrade HOST`.'
           : 'Run it again when those nodes are online.',

@@ -6,6 +6,7 @@ export const errors = defineErrors({
     title: 'the volume or snapshot does not exist',
     why: 'No volume has this name, or no snapshot matches.',
     effect: 'Nothing was changed.',
+    changedNothing: true,
     next: 'Run `robonet volume list`.',
     retry: 'never',
     exit: EXIT.badInput,

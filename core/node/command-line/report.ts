@@ -7,11 +7,12 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** The error document's inner object; scripts compare `code`. */
+/** An error as the socket and other nodes receive it. Without `changedNothing`, it is the error document's inner object. */
 export interface ErrorReport {
   readonly code: string;
   readonly message: string;
   readonly effect: string;
+  readonly changedNothing: boolean;
   readonly next: string;
   readonly retry: string;
   readonly exit: ExitCode;
@@ -20,12 +21,13 @@ export interface ErrorReport {
 /** The reportable fields of any error. */
 export function errorReport(error: unknown): ErrorReport {
   const fault = isFault(error) ? error : new Fault('RN-CLI-002', `unexpected: ${messageOf(error)}`, { cause: error });
-  return { code: fault.code, message: fault.message, effect: fault.effect, next: fault.next, retry: fault.retry, exit: fault.exit };
+  const { code, message, effect, changedNothing, next, retry, exit } = fault;
+  return { code, message, effect, changedNothing, next, retry, exit };
 }
 
 /** Print an error the way the output mode asks for and return the exit code that belongs to it. */
 export function reportError(error: unknown, output: Output, program: string): ExitCode {
-  const report = errorReport(error);
+  const { changedNothing: _, ...report } = errorReport(error);
   if (output.json) output.document('error', { error: report });
   else {
     const paint = output.notePalette;

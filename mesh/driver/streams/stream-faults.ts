@@ -11,18 +11,20 @@ import type { CloseReason } from '#mesh/streams/multiplexer.ts';
 const TEXT_CHARACTERS_MAX = 400;
 
 export function encodeError(error: unknown): Uint8Array {
-  const { code, message, effect, next, retry, exit } = isFault(error)
+  const { code, message, effect, changedNothing, next, retry, exit } = isFault(error)
     ? error
     : new Fault('RN-MESH-022', error instanceof Error ? error.message : 'the handler failed');
   const writer = new RmpWriter();
   for (const text of [code, message, effect, next, retry, String(exit)]) writer.str(Buffer.from(text.slice(0, TEXT_CHARACTERS_MAX)).toString());
+  writer.bool(changedNothing);
   return writer.copy();
 }
 
 export function decodeError(trailer: Uint8Array, peerName: string): Fault {
   const reader = new RmpReader(trailer);
   const text = (): string => printable(reader.str(3 * TEXT_CHARACTERS_MAX) ?? '');
-  return faultFromReport({ code: text(), message: `${peerName}: ${text()}`, effect: text(), next: text(), retry: text(), exit: Number(text()) });
+  const report = { code: text(), message: `${peerName}: ${text()}`, effect: text(), next: text(), retry: text(), exit: Number(text()) };
+  return faultFromReport({ ...report, changedNothing: reader.flag() });
 }
 
 export function closeFault(reason: CloseReason, peerName: string): Fault {

@@ -21,7 +21,11 @@ export function newPlugin(invocation: Invocation, context: VerbContext): undefin
   if (problem !== undefined)
     throw new Fault(errors['RN-PLUGIN-002'], printable(`'${name}' cannot be a plugin's name: ${problem}`), { next: 'Choose another name.' });
   if (existsSync(folder))
-    throw new Fault(errors['RN-PLUGIN-002'], `${folder} exists already`, { effect: 'Nothing was written.', next: 'Choose another name.' });
+    throw new Fault(errors['RN-PLUGIN-002'], `${folder} exists already`, {
+      effect: 'Nothing was written.',
+      changedNothing: true,
+      next: 'Choose another name.',
+    });
   const files = templateFiles(invocation.text('template') ?? 'hello', name);
   const names = Object.keys(files);
   if (invocation.flag('dryRun')) return sayWould(context, `create ${folder} with ${names.join(', ')}`);

@@ -53,7 +53,7 @@ function targetsOf(status: StatusView, invocation: Invocation): readonly NodeVie
 
 async function readScript(path: string): Promise<string> {
   const invalid = (text: string): Fault =>
-    new Fault(errors['RN-PLUGIN-002'], text, { effect: 'Nothing has run.', next: 'Give a text file, or pipe the script in.' });
+    new Fault(errors['RN-PLUGIN-002'], text, { effect: 'Nothing has run.', changedNothing: true, next: 'Give a text file, or pipe the script in.' });
   let bytes = Buffer.alloc(0);
   try {
     for await (const chunk of (path === '-' ? process.stdin : createReadStream(path)) as AsyncIterable<Buffer>)
