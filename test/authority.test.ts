@@ -99,14 +99,18 @@ describe('authority', { timeout: 120_000 }, () => {
   });
 
   it("cancels a revoked operator's running task, and nobody else's", async () => {
-    const { api } = attic().as(await (await addOperator(mesh, 'lou', 'user')).signedOn(0));
+    const lou = await addOperator(mesh, 'lou', 'user');
+    const { api } = attic().as(await lou.signedOn(0));
     const order = { command: ['sleep', '600'], environment: {}, on: 'shed', needs: '', prefers: '', owner: 'lou', timeoutMs: 600_000, memoryBytes: 2 ** 26 };
     const start = async (client) => (await client.call('run', { ...order, priority: 'normal', repeatable: false, input: false, dryRun: false })).task.id;
     const stateOf = async (task: string) => (await keyless(0).call('task-read', { task, offset: 0, waitMs: 0 })).task;
     const [id, others] = [await start(api), await start(keyless(0))];
+    // Without a signature, as after a long wait in the queue, only the submitting node knows whose task it is.
+    const unsigned = await start(attic().as(lou.principalOn(0)).api);
     await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'running' }));
     await mesh.agents[0].robonet(['operator', 'revoke', 'lou']);
     await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'cancelled', reason: 'lou is no longer an operator' }));
+    await eventually(async () => expect(await stateOf(unsigned)).toMatchObject({ state: 'cancelled' }));
     expect(await stateOf(others)).toMatchObject({ state: 'running' });
     await keyless(0).call('task-cancel', { task: others });
   });

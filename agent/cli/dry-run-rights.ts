@@ -3,13 +3,14 @@ import type { ApiMethod } from '#agent/platform/contract.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import { clientFor } from './connection.ts';
 
-/** By method, the commands that cannot succeed without it. A dry run that calls the method itself needs no entry. */
+/** By method, the commands that cannot succeed without it. The test lists the other dry runs, and fails for a command in neither list. */
 export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = {
   'access.allow': 'node allow',
   'access.policy': 'policy rights',
   'access.verify': 'node verify',
   approve: 'approve',
-  'approvals.request': 'image setup, task grant, task revoke',
+  'approvals.request':
+    'image setup, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
   'backups.record': 'store backup',
   blink: 'blink',
   'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
@@ -24,9 +25,13 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'forge.remove': 'forge remove',
   'images.tag': 'image push',
   invite: 'invite',
+  'metrics.serve': 'prometheus enable, prometheus disable',
+  'objects.free': 'store prune',
   'objects.get': 'store get',
   'objects.put': 'store put',
   'objects.remove': 'store rm',
+  'objects.restore': 'store restore',
+  'objects.set-retention': 'store retention',
   'plugins.set-author': 'plugin trust, plugin revoke',
   'pools.acquire': 'semaphore run',
   'pools.barrier': 'barrier wait',
@@ -35,9 +40,11 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'pools.submit': 'pool submit',
   'pools.undeploy': 'worker stop',
   'pools.work': 'worker start',
+  report: 'invite failed',
   'revoke-invitation': 'invite revoke',
   run: 'run, plugin script',
   's3.enable': 'store s3',
+  'schedule-dismiss': 'schedule dismiss',
   'schedule-remove': 'schedule remove',
   'schedule-run': 'schedule run',
   'secrets.revoke': 'secret revoke',
@@ -45,6 +52,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'sentinel.mode': 'sentinel mode',
   'sentinel.release': 'sentinel release',
   'services.stop': 'service stop, app down',
+  settle: 'identity settle',
   'task-cancel': 'task cancel',
   'terminal.forward': 'forward',
   'terminal.open': 'shell',

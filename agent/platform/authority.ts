@@ -71,7 +71,8 @@ export class Authority {
     const { aid: node, name } = this.#members.self();
     const feature = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
     if (feature !== undefined) return this.ofAgent(feature);
-    const signed = token === undefined ? undefined : this.#operatorOf(token, node, this.#clock.now().wall);
+    // A login proves the operator, so this node's clock need not judge the token. Its receivers check the expiry.
+    const signed = token === undefined ? undefined : this.#operatorOf(token, node, login === undefined ? this.#clock.now().wall : 0);
     if (login !== undefined) {
       const key = hex(login.key);
       return { kind: 'operator', name: login.name, node, role: login.role, key, proof: signed?.key === key ? token : undefined };
@@ -80,10 +81,10 @@ export class Authority {
     return signed === undefined || signed.role === 'viewer' ? { kind: 'node', name, node, role: 'local' } : { ...signed, role: 'local' };
   }
 
-  /** The principal of a request from a member. Without a valid proof it is that member. */
-  ofPeer(from: string, proof: unknown): Principal {
+  /** The principal of a request from a member. Without a valid proof it is that member. `at` is a better time than this node's clock. */
+  ofPeer(from: string, proof: unknown, at?: number): Principal {
     if (typeof proof === 'string' && proof.length <= PROOF_CHARACTERS_MAX) {
-      const proven = proof.startsWith('[') ? this.#jobOf(proof, from) : this.#operatorOf(proof, from, this.#clock.now().wall);
+      const proven = proof.startsWith('[') ? this.#jobOf(proof, from) : this.#operatorOf(proof, from, at ?? this.#clock.now().wall);
       if (proven !== undefined) return proven;
     }
     return { kind: 'node', name: this.#nameOf(from), node: from, role: 'user' };
@@ -124,6 +125,12 @@ export class Authority {
     const isVerified =
       isSigned === true && operator.name === author.name && (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key);
     return { role: operator.role === 'admin' && !isVerified ? 'user' : operator.role, ended: null, isVerified };
+  }
+
+  /** Why the operator may no longer act, or undefined. `index` is the commit index of their request, which a restarted node may not have reached. */
+  revocationOf({ name, key, index }: { readonly name: string; readonly key: string; readonly index: number }): string | undefined {
+    const { credentials } = this.#node;
+    return credentials.operator(key) === undefined && credentials.commitIndex() >= index ? `${name} is no longer an operator` : undefined;
   }
 
   /** For work that outlasts its request: calls `onEnd` once if the principal loses its rights, as an author would. Returns the function that stops watching. */

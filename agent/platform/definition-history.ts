@@ -27,6 +27,8 @@ const CATCH_UP_MS = MINUTE;
 const version = z.object({
   revision: z.number(),
   seenAt: z.number(),
+  /** When it reached this node, if `seenAt` is its author's much earlier time. */
+  arrivedAt: z.number().optional(),
   /** Null for a removal. */
   value: z.unknown(),
   /** Absent unless the node that wrote it has signed it. */
@@ -104,10 +106,11 @@ export class DefinitionHistory<Value> {
     const isByOperator = by?.key !== undefined && authority.rightsOf(by, subject).isVerified;
     const isLive = writer !== undefined && clock.now().mono - this.#startedAt > CATCH_UP_MS;
     const seenAt = isExpiry ? 0 : last === undefined ? Math.min(now, signed?.at ?? (isLive ? now : 0)) : now;
+    const arrivedAt = writer !== undefined && now - seenAt > RECENT_MS && signed !== undefined ? now : undefined;
     const isUpdate = store.local.get(key)?.created !== revision;
     this.#file(name).writeJson({
       mesh: node.credentials.meshId(),
-      versions: thinned([...versions, { revision, seenAt, value, by, writer, isUpdate, isByOperator }]),
+      versions: thinned([...versions, { revision, seenAt, arrivedAt, value, by, writer, isUpdate, isByOperator }]),
     });
     this.#newest().set(name, { revision, exists: value !== null });
     if (last === undefined) this.#prune();
@@ -152,6 +155,8 @@ export class DefinitionHistory<Value> {
       if (last === undefined) continue;
       if (!isDeepStrictEqual(last.value, asJson(currentOf(name))) || (nodeOf(last) === undefined && last.seenAt >= since))
         skips.push({ name, reason: 'the node that changed it is unknown' });
+      else if (kept === last && last.value !== null && isSuspect({ ...last, seenAt: last.arrivedAt ?? last.seenAt }))
+        skips.push({ name, reason: "it reached this node in that time, but is dated earlier; if the other node's clock is wrong, use a longer --since" });
       else if (kept === last) {
         const isReverted = versions.slice(0, -1).some((each) => isDeepStrictEqual(each.value, last.value)) || last.value === null;
         if (!isReverted && versions.some(isSuspect)) skips.push({ name, reason: `${last.by?.name ?? 'another node'} changed it afterwards` });

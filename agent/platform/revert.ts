@@ -5,7 +5,10 @@ import type { ApiMethodSpec } from './contract.ts';
 /** A report names at most this many changes, and as many that were skipped. The counts are complete. */
 const LISTED_MAX = 20;
 
-export const includeUnverified = z.boolean().optional().describe('also revert objects that name an operator whose signature this node has not seen');
+export const includeUnverified = z
+  .boolean()
+  .optional()
+  .describe('also revert objects and kv values that name an operator whose signature this node has not seen');
 
 const input = z.strictObject({
   node: z.string().describe("the node's identity"),

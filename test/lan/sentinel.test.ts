@@ -128,14 +128,15 @@ describe.concurrent('Sentinel', () => {
     shed.end();
   });
 
-  test("SECU-11 it spares the operator's console and a voter that the quorum needs, and says so", async () => {
+  test('SECU-11 it spares a voter that the quorum needs, and says so', async () => {
     const [office] = await meshOf('office', 'garage');
     const needed = await addFaultyMember(office, 'needed');
-    await needed.host.copyFolderFrom(office, '/root');
-    await sh(needed.host, `robonet ${FAULTY} sentinel mode enforce`);
+    await sh(office, 'robonet sentinel mode observe');
     needed.behave('methods');
-    await shows(office, 'needed', { stage: 'alert', withheld: 'console', next: expect.stringContaining("would cut off the operator's console") });
+    await shows(office, 'needed', { stage: 'alert', withheld: 'observe' });
     await sh(office, 'robonet voters add needed');
+    await until('the vote', async () => expect(JSON.parse(await sh(office, 'robonet status --json || true')).mesh.voters).toBe(2));
+    await sh(office, 'robonet sentinel mode enforce');
     await shows(office, 'needed', { stage: 'alert', withheld: 'quorum', next: expect.stringContaining('below quorum') });
     expect(await sh(office, 'robonet kv put still works >&2; robonet status || true')).toContain('will not quarantine it');
     needed.end();

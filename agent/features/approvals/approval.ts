@@ -12,11 +12,13 @@ import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { commandText, failureWords, nextOf } from './command-words.ts';
 import { compareOrder, describeOrder } from './intent.ts';
+import { missingQuorum, quorumAdvice } from './quorum.ts';
 import { type Admin, currentAdmin, predatesOperators, sign } from './signing.ts';
 
 const POLL_MS = 100;
 /** Most requests finish within this time and need no progress message. */
 const QUIET_MS = 700;
+const QUORUM_POLL_MS = 2_000;
 /** The program has two seconds to clean up after Ctrl-C. */
 const INTERRUPT_WAIT_MS = 1_000;
 
@@ -24,6 +26,8 @@ type Previewed = InputOf<Api['approvals.preview']>;
 
 /** Runs the checks of the real command, and says what it would need and wait for. */
 export async function outlook(client: AgentClient, command: Previewed, context: VerbContext): Promise<string> {
+  // Every role may preview, but only an admin may make a high-risk request.
+  await client.checkRole('approvals.request', context.signal);
   const { needsPerson, waitingFor, admins = 1 } = await client.call('approvals.preview', command, { signal: context.signal });
   const isCovered = !needsPerson || (await currentAdmin(client, context)) !== null;
   const approval =
@@ -49,6 +53,7 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
   const admin = await signIfAdmin(client, request, context);
   const beganAt = performance.now();
   let told = '';
+  let quorum: { readonly at: number; readonly words?: string } = { at: beganAt };
   let [steps, stepAt] = [0, beganAt];
   for (;;) {
     if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
@@ -64,7 +69,12 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
       // A slow step may finish on its own. A blocked one must not start when nobody is watching.
       throw new Fault('RN-ACT-004', text, view.waitingFor == null ? {} : { effect: await withdraw(client, request, admin, context) });
     }
-    const words = progressWords(view);
+    if (view.phase === 'open' && performance.now() - quorum.at > QUORUM_POLL_MS) {
+      const status = await client.call('status', {});
+      const missing = missingQuorum(status, view.needed);
+      quorum = { at: performance.now(), ...(missing !== undefined && { words: `Waiting for a quorum: ${missing}. ${quorumAdvice(status)} Ctrl-C cancels.` }) };
+    }
+    const words = (view.phase === 'open' ? quorum.words : undefined) ?? progressWords(view);
     if (words !== told && performance.now() - beganAt > QUIET_MS) {
       if (told === '' && admin === null && view.phase === 'open') noteMissingKey(context);
       told = words;

@@ -11,6 +11,7 @@ import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } f
 import { approved, dryRun } from './approval.ts';
 import type { OperatorView } from './contract.ts';
 import { dependantsOf, noteDependants } from './dependants.ts';
+import { requireQuorum } from './quorum.ts';
 
 export async function listOperators(invocation: Invocation, { output, signal, env }: VerbContext): Promise<undefined> {
   const operators = await clientFor(invocation).call('approvals.operators', {}, { signal });
@@ -54,6 +55,7 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   const operators = await client.call('approvals.operators', {}, { signal: context.signal });
   const operator = operators.find(({ name, key }) => name === typed || key === typed);
   if (operator === undefined) throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, { next: '`robonet operator list` shows them.' });
+  requireQuorum(await client.call('status', {}, { signal: context.signal }));
   if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
     context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
   const dependants = await dependantsOf(client, { key: hex(parsePublicKey(operator.key)) }, context);

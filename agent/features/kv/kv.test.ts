@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 
 let mesh, voter, member;
 beforeAll(async () => {
@@ -65,12 +66,13 @@ test('a dry run changes nothing', async () => {
   expect((await json('list', 'dry/a')).entries).toEqual(before.entries);
 });
 
-test("undo brings back what a member deleted or replaced, and leaves others' later changes and locks alone", async () => {
+test("undo brings back what a member deleted or replaced, and leaves others' later changes, an admin's and locks alone", async () => {
   const at = (agent, line) => agent.robonet(line.split(' '));
   for (const key of ['a', 'b', 'c']) await at(voter, `kv put mine/${key} ${key}`);
   const request = { node: member.node.status().self.aid, since: Date.now() };
   for (const line of ['put mine/a bad', 'delete mine/ --prefix', 'put mine/b bad', 'put mine/new bad', 'put mine/lock x --ttl 1h'])
-    await at(member, `kv ${line}`);
+    await runRobonet(member.client.path, ['kv', ...line.split(' ')], undefined, { HOME: member.directory });
+  await at(member, 'kv put signed by-the-admin');
   await at(voter, 'kv put mine/c later');
   expect(member.node.recentEvents(20).map(({ text }) => text)).toContainEqual(expect.stringContaining('the kv keys under "mine/" (3) were deleted by'));
   for (const [dryRun, reverted] of [
@@ -80,6 +82,7 @@ test("undo brings back what a member deleted or replaced, and leaves others' lat
   ])
     expect(await voter.client.call('kv.revert-node', { ...request, dryRun })).toMatchObject({ reverted, skips: [{ name: 'mine/c' }] });
   expect((await json('list', 'mine/')).entries.map(({ key, value }) => `${key}=${value}`)).toEqual(['mine/a=a', 'mine/b=b', 'mine/c=later', 'mine/lock=x']);
+  expect((await kv('get', 'signed')).out).toBe('by-the-admin');
 });
 
 test('without a quorum only local reads work', async () => {

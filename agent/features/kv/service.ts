@@ -1,8 +1,10 @@
 import type * as z from 'zod';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Store } from '#mesh/driver/store/store.ts';
 import type { Check, Committed, Entry, Write } from '#mesh/store/types.ts';
+import { transactAs } from './authorship.ts';
 import type { entry as entrySchema } from './contract.ts';
 import { errors } from './errors.ts';
 import { UndoLog } from './undo-log.ts';
@@ -38,13 +40,14 @@ export function start(platform: Platform): Service<'kv'> {
         const { entries, revision } = await (local ? localCopy() : store).list(PREFIX + prefix);
         return { entries: entries.map(viewOf), revision };
       },
-      'kv.put': async ({ key, value, encoding, ttlMs, ...options }) => {
+      'kv.put': async ({ key, value, encoding, ttlMs, ...options }, { principal }) => {
         const put = { kind: 'put', key: PREFIX + key, value: Buffer.from(value, encoding), ...(ttlMs === undefined ? {} : { ttlMs }) } as const;
-        return { key, revision: (await commit(store, key, put, options)).revision };
+        return { key, revision: (await commit(store, principal, key, put, options)).revision };
       },
       'kv.delete': async ({ key, prefix, ...options }, { principal }) => {
         const { deleted, revision } = await commit(
           store,
+          principal,
           key,
           prefix ? { kind: 'delete-prefix', prefix: PREFIX + key } : { kind: 'delete', key: PREFIX + key },
           options,
@@ -53,7 +56,7 @@ export function start(platform: Platform): Service<'kv'> {
           authority.record(principal, { code: 'KV_DELETED', text: `the kv keys under "${key}" (${String(deleted)}) were deleted` });
         return { deleted, revision };
       },
-      'kv.revert-node': async (request) => (await undoLog()).revert(request),
+      'kv.revert-node': async (request, { principal }) => (await undoLog()).revert(request, principal),
       async *'kv.watch'({ prefix, after }, { signal }) {
         const now = localCopy().list(PREFIX, { limit: 0 }).revision;
         for await (const { key, revision, entry } of store.watch(PREFIX + prefix, { after: after ?? now, signal }))
@@ -70,12 +73,13 @@ export function start(platform: Platform): Service<'kv'> {
 
 async function commit(
   store: Store,
+  principal: Principal,
   key: string,
   write: Write,
   { ifRevision, dryRun }: { readonly ifRevision?: number | undefined; readonly dryRun: boolean },
 ): Promise<Committed> {
   const checks: Check[] = ifRevision === undefined ? [] : [{ kind: 'revision', key: PREFIX + key, equals: ifRevision }];
-  const result = await store.transact({ checks, writes: [write], dryRun });
+  const result = await transactAs(store, principal, { checks, writes: [write], dryRun });
   if (result.succeeded) return result;
   const current = store.local.get(PREFIX + key)?.revision;
   const found = current === undefined ? 'does not exist' : `${ifRevision === 0 ? 'already exists' : 'is'} at revision ${current}`;

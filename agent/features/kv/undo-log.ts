@@ -1,16 +1,19 @@
 /** The values that each member replaced or deleted, as this node saw it. It is private, so that member cannot erase it. */
 import type { DatabaseSync } from 'node:sqlite';
+import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { revertReport, type RevertReport } from '#agent/platform/revert.ts';
 import { DAY } from '#core/time/time.ts';
 import type { AppliedChange, Write } from '#mesh/store/types.ts';
+import { type Requester, requestersAfter, transactAs } from './authorship.ts';
 import { PREFIX } from './values.ts';
 
 const KEPT_MS = 30 * DAY;
 /** For each member. It exceeds the quota of all keys, so that one deletion of everything fits. */
 const BYTES_MAX = 10 * 1_024 * 1_024;
 const ROW_BYTES = 32;
-/** One member's changes to a key within this time share a row. After a crash, the mesh's log supplies them again. */
+/** One member's changes to a key for one requester within this time share a row. After a crash, the mesh's log supplies them again. */
 const FLUSH_MS = 30_000;
 const PRUNE_MS = 600_000;
 const WRITES_AT_ONCE = 64;
@@ -18,6 +21,7 @@ const WRITES_AT_ONCE = 64;
 const MIGRATIONS = [
   `CREATE TABLE changes (mesh TEXT NOT NULL, key TEXT NOT NULL, revision INTEGER NOT NULL, writer TEXT NOT NULL, at REAL NOT NULL,
      isDeletion INTEGER NOT NULL, isOthers INTEGER NOT NULL, bytes INTEGER NOT NULL, previous BLOB, UNIQUE (mesh, key, revision))`,
+  'CREATE TABLE operators (mesh TEXT NOT NULL, revision INTEGER NOT NULL, operator TEXT NOT NULL, isVerified INTEGER NOT NULL, UNIQUE (mesh, revision))',
 ];
 
 interface Row {
@@ -26,6 +30,9 @@ interface Row {
   readonly writer: string;
   readonly at: number;
   readonly isDeletion: number;
+  /** The operator who asked for it, according to the writer. */
+  readonly operator: string | null;
+  readonly isVerified: number | null;
   /** Null if the key was new. */
   readonly previous: Uint8Array | null;
 }
@@ -63,27 +70,33 @@ export class UndoLog {
     this.#flush();
   }
 
-  async revert({ node, since, dryRun }: { readonly node: string; readonly since: number; readonly dryRun: boolean }): Promise<RevertReport> {
+  async revert({ node, since, dryRun, includeUnverified = false }: ParsedInputOf<Api['kv.revert-node']>, by: Principal): Promise<RevertReport> {
     const store = this.#platform.store.raw;
     await store.get(PREFIX);
     this.#follow();
     this.#flush();
     const changes: RevertReport['changes'] = [];
     const skips: RevertReport['skips'] = [];
-    const rowsOf = this.#database.prepare('SELECT revision, writer, at, isDeletion FROM changes WHERE mesh = ? AND key = ? ORDER BY revision');
+    const rowsOf = this.#database.prepare(
+      'SELECT revision, writer, at, isDeletion, operator, isVerified FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND key = ? ORDER BY revision',
+    );
     const previousOf = this.#database.prepare('SELECT previous FROM changes WHERE mesh = ? AND key = ? AND revision = ?');
     const mesh = this.#mesh ?? '';
-    const isSuspect = ({ writer, at }: Row): boolean => writer === node && at >= since;
+    const isUnsigned = ({ writer, at, isVerified }: Row): boolean => writer === node && at >= since && isVerified !== 1;
+    const isSuspect = (row: Row): boolean => isUnsigned(row) && (includeUnverified || row.operator === null);
     const revert = async (key: string): Promise<void> => {
       const [name, rows, current] = [key.slice(PREFIX.length), rowsOf.all(mesh, key) as unknown as Row[], store.local.get(key)];
-      const last = rows.findLastIndex(isSuspect);
+      const [last, latest] = [rows.findLastIndex(isSuspect), rows.at(-1)];
+      if (latest !== undefined && isUnsigned(latest) && !isSuspect(latest))
+        return void skips.push({ name, reason: `the node states that ${latest.operator ?? ''} asked for it; if that is false, add --unverified` });
+      if (last < 0) return;
       const first = rows.findLastIndex((row, index) => index < last && !isSuspect(row)) + 1;
       const value = (previousOf.get(mesh, key, rows[first]?.revision ?? 0)?.['previous'] ?? null) as Row['previous'];
       if (value === null ? current === undefined : current !== undefined && Buffer.compare(value, current.value) === 0) return;
       const isUnchanged = last === rows.length - 1 && (current?.revision ?? 0) === (rows[last]?.isDeletion === 1 ? 0 : rows[last]?.revision);
       const write: Write = value === null ? { kind: 'delete', key } : { kind: 'put', key, value };
       const checks = [{ kind: 'revision', key, equals: current?.revision ?? 0 }] as const;
-      if (isUnchanged && (dryRun || (await store.transact({ checks, writes: [write] })).succeeded))
+      if (isUnchanged && (dryRun || (await transactAs(store, by, { checks, writes: [write] })).succeeded))
         changes.push({ name, action: value === null ? 'delete the key' : 'restore the earlier value' });
       else skips.push({ name, reason: 'it was changed afterwards' });
     };
@@ -102,26 +115,31 @@ export class UndoLog {
       this.#seen = Number(this.#database.prepare('SELECT max(revision) AS last FROM changes WHERE mesh = ?').get(mesh)?.['last'] ?? 0);
       this.#mesh = mesh;
     }
-    for (const change of store.raw.recentChanges(PREFIX, this.#seen)) this.#add(change);
+    const requesters = requestersAfter(this.#platform, this.#seen);
+    for (const change of store.raw.recentChanges(PREFIX, this.#seen)) this.#add(change, requesters.get(change.revision));
   }
 
-  #add({ key, revision, writer, entry, previous }: AppliedChange): void {
+  #add({ key, revision, writer, entry, previous }: AppliedChange, requester: Requester | undefined): void {
     this.#seen = revision;
     // Keys with a time to live are locks and heartbeats, which an undo must not revive. A lasting value that one replaces is kept.
     const isLasting = previous !== null && previous.lease === 0;
     if (!isLasting && entry?.lease !== 0) return;
     const rows = this.#pending.get(key) ?? [];
-    const last = rows.at(-1)?.writer === writer ? rows.pop() : undefined;
+    const [operator, isVerified, latest] = [requester?.name ?? null, Number(requester?.isVerified === true), rows.at(-1)];
+    const last = latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified ? rows.pop() : undefined;
     const before = last === undefined ? (isLasting ? previous.value : null) : last.previous;
-    rows.push({ key, revision, writer, at: this.#platform.clock.now().wall, isDeletion: Number(entry === null), previous: before });
+    rows.push({ key, revision, writer, at: this.#platform.clock.now().wall, isDeletion: Number(entry === null), operator, isVerified, previous: before });
     this.#pending.set(key, rows);
   }
 
   #flush(): void {
     if (this.#pending.size === 0) return;
     const [database, mesh] = [this.#database, this.#mesh ?? ''];
-    const lastWriter = database.prepare('SELECT writer FROM changes WHERE mesh = ? AND key = ? ORDER BY revision DESC LIMIT 1');
+    const lastWriter = database.prepare(
+      'SELECT writer, operator FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND key = ? ORDER BY revision DESC LIMIT 1',
+    );
     const insert = database.prepare('INSERT OR IGNORE INTO changes VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)');
+    const insertOperator = database.prepare('INSERT OR IGNORE INTO operators VALUES (?, ?, ?, ?)');
     const rows = [...this.#pending.values()].flat();
     // After a failure the rows are tried again, unless they would fill the memory.
     if (rows.reduce((sum, row) => sum + bytesOf(row), 0) > BYTES_MAX) this.#pending.clear();
@@ -129,7 +147,9 @@ export class UndoLog {
     try {
       for (const row of rows) {
         const { key, revision, writer, at, isDeletion, previous } = row;
-        const isOthers = previous !== null && lastWriter.get(mesh, key)?.['writer'] !== writer;
+        const replaced = lastWriter.get(mesh, key);
+        const isOthers = previous !== null && (replaced?.['writer'] !== writer || replaced['operator'] !== row.operator);
+        if (row.operator !== null) insertOperator.run(mesh, revision, row.operator, row.isVerified);
         insert.run(mesh, key, revision, writer, at, isDeletion, Number(isOthers), bytesOf(row), previous);
       }
       database.exec('COMMIT');
@@ -147,6 +167,7 @@ export class UndoLog {
     const totals = 'SELECT rowid AS id, sum(bytes) OVER (PARTITION BY writer ORDER BY isOthers DESC, revision DESC, rowid) AS total FROM changes';
     const isOver = this.#database.prepare('SELECT 1 FROM changes GROUP BY writer HAVING sum(bytes) > ?').get(BYTES_MAX) !== undefined;
     if (isOver) this.#database.prepare(`DELETE FROM changes WHERE rowid IN (SELECT id FROM (${totals}) WHERE total > ?)`).run(0.9 * BYTES_MAX);
+    this.#database.exec('DELETE FROM operators WHERE (mesh, revision) NOT IN (SELECT mesh, revision FROM changes)');
     this.#needsPruning = false;
   }
 }

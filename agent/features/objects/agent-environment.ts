@@ -45,8 +45,8 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
     now: () => clock.now().wall,
     elapsed: () => state.retention.elapsed(),
     approvedLists: () => current().lists,
-    operatorOf: (from, proof) => {
-      const { kind, name } = authority.ofPeer(from, proof);
+    operatorOf: (from, proof, at) => {
+      const { kind, name } = authority.ofPeer(from, proof, at);
       return kind === 'operator' ? name : undefined;
     },
     loop: (activity, round) => {

@@ -1,16 +1,23 @@
-/** Tells Sentinel what other nodes delete and overwrite here, and puts purges in the timeline. */
+/** Tells Sentinel what other nodes delete and overwrite here, and puts purges and restores in the timeline. */
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Change } from './engine/record-log.ts';
 import type { Unlocked } from './engine/storage-node.ts';
 import { writerOf } from './engine/version.ts';
 import { counted } from './wording.ts';
 
-/** One author's purges within this time make one event. */
+/** One author's purges, or restores, within this time make one event. */
 const BATCH_MS = 1_000;
 
+interface Named {
+  readonly name: string;
+  readonly size: number;
+}
+
 interface Batch {
-  readonly first: Change;
+  /** `what` is such as `2 stored versions in "photos/" (1 MiB) were`. */
+  readonly report: (batch: Batch, what: string) => void;
   /** What all names begin with. */
   prefix: string;
   isOneName: boolean;
@@ -28,7 +35,14 @@ export class ChangeReports {
 
   add(node: Unlocked, change: Change): void {
     if (change.source.kind === 'push') this.#count(change);
-    if (change.kind === 'purged' && change.source.kind !== 'journal' && isReporter(node, change)) this.#collect(change);
+    if (change.kind === 'purged' && change.source.kind !== 'journal' && isReporter(node, change))
+      this.#collect([change.origin, change.author, change.source.operator].join(), change.target, (batch, what) => this.#recordPurges(change, batch, what));
+  }
+
+  addRestore(by: Principal, object: Named): void {
+    this.#collect(['restore', by.kind, by.name, by.via].join(), object, ({ versions, bytes }, what) =>
+      this.#platform.authority.record(by, { code: 'OBJECT_RESTORED', text: `${what} restored`, data: { versions, bytes } }),
+    );
   }
 
   flush(): void {
@@ -47,12 +61,20 @@ export class ChangeReports {
     this.#platform.activity.record(source.from, kind === 'overwritten' ? 'overwrites' : 'deletions', details);
   }
 
-  #collect(change: Change): void {
-    const { name, size } = change.target;
-    const key = [change.origin, change.author, change.source.operator].join();
+  #recordPurges({ source, origin: writer, via: path, author }: Change, { versions, bytes }: Batch, what: string): void {
+    const { members, authority } = this.#platform;
+    const origin = members.list().find(({ aid }) => writerOf(aid) === writer);
+    const { operator } = source;
+    const by = { kind: operator === undefined ? 'node' : 'operator', name: operator ?? origin?.name ?? writer, node: origin?.aid ?? writer } as const;
+    // An author without a verified signature is only what the origin claims.
+    const via = path === 's3' ? 'S3' : author === by.name ? undefined : author && `as ${author}`;
+    authority.record({ ...by, via }, { code: 'OBJECT_PURGED', text: `${what} purged`, severity: 'warning', data: { versions, bytes } });
+  }
+
+  #collect(key: string, { name, size }: Named, report: Batch['report']): void {
     let batch = this.#batches.get(key);
     if (batch === undefined) {
-      this.#batches.set(key, (batch = { first: change, prefix: name, isOneName: true, versions: 0, bytes: 0 }));
+      this.#batches.set(key, (batch = { report, prefix: name, isOneName: true, versions: 0, bytes: 0 }));
       setTimeout(() => this.#record(key), BATCH_MS).unref();
     }
     batch.isOneName &&= name === batch.prefix;
@@ -65,21 +87,10 @@ export class ChangeReports {
     const batch = this.#batches.get(key);
     if (batch === undefined) return;
     this.#batches.delete(key);
-    const { first, prefix, isOneName, versions, bytes } = batch;
-    const { members, authority } = this.#platform;
-    const origin = members.list().find(({ aid }) => writerOf(aid) === first.origin);
+    const { prefix, isOneName, versions, bytes } = batch;
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     const where = isOneName ? ` of "${prefix}"` : folder === '' ? '' : ` in "${folder}"`;
-    const { operator } = first.source;
-    const by = {
-      kind: operator === undefined ? 'node' : 'operator',
-      name: operator ?? origin?.name ?? first.origin,
-      node: origin?.aid ?? first.origin,
-    } as const;
-    const text = `${counted(versions, 'stored version')}${where} (${formatBytes(bytes)}) ${versions === 1 ? 'was' : 'were'} purged`;
-    // An author without a verified signature is only what the origin claims.
-    const via = first.via === 's3' ? 'S3' : first.author === by.name ? undefined : first.author && `as ${first.author}`;
-    authority.record({ ...by, via }, { code: 'OBJECT_PURGED', text, severity: 'warning', data: { versions, bytes } });
+    batch.report(batch, `${counted(versions, 'stored version')}${where} (${formatBytes(bytes)}) ${versions === 1 ? 'was' : 'were'}`);
   }
 }
 

@@ -191,6 +191,7 @@ export const contract = {
     OBJECT_DISK_MISSING: "The disk that holds a node's part of the store is not mounted. The node stores nothing until it is back.",
     OBJECT_INDEX: "A node's index of the store is incomplete. Until it is rebuilt, the node lists nothing and deletes nothing.",
     OBJECT_PURGED: 'Stored versions were purged. Unless the voters approved freeing them, `robonet store purged` lists them and an admin can restore them.',
+    OBJECT_RESTORED: 'Earlier or purged versions of stored objects were made current again.',
     OBJECT_KEY_ROTATED: 'New data is encrypted with a new key, which a removed node does not have. Older data and backups keep their key.',
     OBJECT_REDUNDANCY: 'Stored objects have fewer copies than wanted. Repair starts by itself when enough nodes are reachable.',
     OBJECT_KEY: "Only one node has the store's key. Without that node or the recovery key, nothing can be read.",

@@ -54,7 +54,13 @@ test("a lone node's purge is hidden, named in the timeline and restorable; an ad
   expect((await json(b, 'purged')).versions).toMatchObject([{ object: { name: 'photos/cat', author: 'a' }, purgedBy: 'c' }]);
   const user = a.platform('objects').as({ kind: 'key', name: 'app', node: '', role: 'user' });
   await expect(user.api.call('objects.restore', { name: 'photos/cat' })).rejects.toThrow('only an admin');
+  expect((await withoutKey(c, 'restore', 'photos/cat')).err).toContain('only an admin');
+  const undone = await b.client.call('objects.revert-node', { node: c.node.status().self.aid, since: 0, dryRun: true });
+  expect(undone.skips).toContainEqual({ name: 'photos/cat', reason: expect.stringContaining('only an admin') });
   expect((await store(a, 'restore', '-r', 'photos')).code).toBe(0);
+  await eventually(() =>
+    expect(a.node.recentEvents(50).map(({ text }) => text)).toContainEqual(expect.stringMatching(/"photos\/cat" .* was restored by \S+ on a/)),
+  );
   expect(await get(b, 'photos/cat')).toEqual(content);
   expect(await json(a, 'rm', '--purge', '-r', 'photos')).toMatchObject({ held: false });
   await eventually(() => expect([a, b, c].map(chunkCount)).toEqual([1, 1, 1]));

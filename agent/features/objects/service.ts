@@ -12,7 +12,7 @@ import { ChangeReports } from './change-reports.ts';
 import { settings } from './contract.ts';
 import { errors, notFound } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
-import { planRevert, revert } from './engine/revert.ts';
+import { planRevert, revert, withoutPurged } from './engine/revert.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import type { Author } from './engine/writer.ts';
 import { Freeing } from './freeing.ts';
@@ -81,6 +81,7 @@ export function start(platform: Platform): Service<'objects'> {
   const containing = async (name: string, principal?: Principal): Promise<ObjectStore> => (await ifCreated(principal)) ?? Promise.reject(notFound(name));
   const serving = async (): Promise<StorageNode> => (await lifecycle.serving()).node;
   const isAdmin = ({ key, kind }: Principal): boolean => kind === 'operator' && platform.node.credentials.operator(key ?? '')?.role === 'admin';
+  const mayRestorePurged = (principal: Principal): boolean => ['local', 'admin'].includes(principal.role) && platform.authority.actsAsAdmin(principal);
   const hex = (secret: Uint8Array): string => Buffer.from(secret).toString('hex');
 
   const maintain = async (): Promise<void> => {
@@ -172,7 +173,8 @@ export function start(platform: Platform): Service<'objects'> {
         if (node === undefined) return revertReport('objects', [], []);
         await node.replicator.copyAll();
         if (!dryRun && suspect !== node.env.self && members.online().some(({ aid }) => aid === suspect)) await node.replicator.pullRestricted(suspect);
-        const plan = await planRevert(node, suspect, since, includeUnverified);
+        const whole = await planRevert(node, suspect, since, includeUnverified);
+        const plan = mayRestorePurged(principal) ? whole : withoutPurged(whole);
         const { reversals, skips } = dryRun ? plan : await revert(node.writer, plan, authorOf(principal));
         const changes = reversals.map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
         return revertReport('objects', changes, skips);
@@ -215,11 +217,18 @@ export function start(platform: Platform): Service<'objects'> {
           ({ next } = page);
         }
       },
-      'objects.restore': async (request, { principal }) =>
-        (await containing(request.name, principal)).restore(request, () => {
-          if (principal.role !== 'local' && principal.role !== 'admin')
-            throw new Fault('RN-MESH-131', `"${request.name}" was purged, so only an admin can restore it`);
-        }),
+      'objects.restore': async (request, { principal }) => {
+        const result = await (
+          await containing(request.name, principal)
+        ).restore(request, () => {
+          if (!mayRestorePurged(principal))
+            throw new Fault('RN-MESH-131', `"${request.name}" was purged, so only an admin can restore it`, {
+              next: "Run this command where an admin's key is. If it has a passphrase, run `ssh-add` first.",
+            });
+        });
+        if (result.object !== null) reports.addRestore(principal, result.object);
+        return result;
+      },
       'objects.conflicts': async () => (await ifCreated())?.conflicts() ?? [],
       'objects.status': async () => {
         const node = await lifecycle.unlock();

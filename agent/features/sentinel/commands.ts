@@ -35,7 +35,7 @@ const subcommands: readonly VerbSpec[] = [
     arguments: [nodeArgument],
     options: [
       { flags: '--since <duration>', text: 'how far back, such as 2h (required)', parse: parseDuration },
-      { flags: '--unverified', text: 'also revert objects that name an operator whose signature this node has not seen' },
+      { flags: '--unverified', text: 'also revert objects and kv values that name an operator whose signature this node has not seen' },
       { flags: '--yes', text: 'do not ask for confirmation' },
       dryRunOption,
     ],

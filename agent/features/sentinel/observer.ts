@@ -66,14 +66,14 @@ export class Observer {
   account(peer: PeerState, tallies: readonly Tally[], at: number): void {
     for (const tally of tallies) {
       const notice = peer.profile.add(tally, at);
-      // The owner works at the console, so nothing is unexpected from there.
-      if (notice !== null && !peer.sample.isConsole) {
+      // The owner works at the console, so only harm is unexpected from there.
+      if (notice !== null && (!peer.sample.isConsole || notice.cause === 'harm')) {
         peer.profile.raise(notice);
         this.#output.noticed(peer, notice);
       }
       this.#isSummaryStale ||= notice !== null || tally.kind === 'refusals';
     }
-    if (!peer.sample.isConsole && tallies.some(({ harmful, operator }) => harmful > 0 && operator === null)) {
+    if (tallies.some(({ harmful, operator }) => harmful > 0 && operator === null)) {
       advanceForHarm(peer.record.ladder, peer.profile.harm);
       this.#decide(peer);
     }
@@ -158,8 +158,8 @@ export class Observer {
     if (this.mesh === null || (ladder.stage === 'normal' && peer.stage === 'normal' && peer.testimonies.size === 0)) return;
     const wanted = this.#wantedStage(peer);
     const safeguard = this.mode === 'observe' ? 'observe' : safeguardFor(peer, this.peers, this.mesh);
-    // A quarantined voter still replicates the log, so the voters' safeguards yield to harm that this node saw itself.
-    const isOverruled = (safeguard === 'quorum' || safeguard === 'voters') && isHeldForHarm(ladder) && !peer.sample.isConsole;
+    // A quarantined voter still replicates the log, and a console is only a guess, so these safeguards yield to harm that this node saw itself.
+    const isOverruled = safeguard !== null && safeguard !== 'observe' && isHeldForHarm(ladder);
     const withheld = isAtLeast(wanted, 'quarantine') && !isOverruled ? safeguard : null;
     const stage = isOverruled ? 'quarantine' : withheld === null ? wanted : 'alert';
     if (stage === peer.stage && withheld === peer.withheld) return;

@@ -2,6 +2,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
+import { requireQuorum } from '#agent/features/approvals/quorum.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -54,12 +55,13 @@ export async function explain(invocation: Invocation, { output, signal }: VerbCo
 
 export async function release(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const client = clientFor(invocation);
-  const view = await client.call('status', {}, { signal });
   const local = invocation.flag('local');
+  const client = await clientOfOtherMember(invocation, signal);
+  const view = await client.call('status', {}, { signal });
   if (!local) requireStore(view, 'a release without --local');
   const node = invocation.argument(0) ?? '';
   const { aid, name } = local ? await client.call('sentinel.explain', { node }, { signal }) : findNode(view, node);
+  if (!local) requireQuorum(view, printable(`Bring a voter online, or run \`robonet sentinel release ${name} --local\` on each other node.`));
   const what = `${printable(name)} on ${local ? 'this node' : 'all nodes'}`;
   if (invocation.flag('dryRun')) return sayWould(context, `${local ? '' : 'ask for approval to '}release ${what}`);
   await approved(client, await client.call(local ? 'sentinel.release-local' : 'sentinel.release', { node: aid }, { signal }), context);

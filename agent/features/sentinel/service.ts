@@ -63,7 +63,8 @@ export function start(platform: Platform): Service<'sentinel'> {
         const { aid, name } = memberOrRemoved(node);
         const revert = (isDryRun: boolean): ReturnType<typeof revertEverywhere> =>
           revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun, includeUnverified }, signal);
-        if (!dryRun && principal.proof === undefined && observer.mesh?.self.isConsole !== true) refuseMassRevert((await revert(true)).reports);
+        const isWatched = observer.mode === 'enforce' && observer.peers.length > 0;
+        if (!dryRun && principal.proof === undefined && isWatched) refuseMassRevert((await revert(true)).reports);
         const linkedMs = Math.max(0, ...observer.peers.map(({ sample: { linkAgeMs } }) => linkAgeMs ?? 0));
         const result = await revert(dryRun);
         const counts = result.reports.filter(({ reverted }) => reverted > 0).map(({ what, reverted }) => `${what}: ${reverted}`);

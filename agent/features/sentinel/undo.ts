@@ -20,7 +20,7 @@ export function refuseMassRevert(reports: readonly RevertReport[]): void {
   throw new Fault('RN-MESH-131', `reverting ${count} objects needs an operator's key`, {
     effect: 'Nothing was reverted.',
     changedNothing: true,
-    next: 'Run this command where your operator key is, or on the node that created the mesh.',
+    next: 'Run this command where your operator key is. If it has a passphrase, run `ssh-add` first.',
   });
 }
 

@@ -16,10 +16,12 @@ import type { Launcher } from './launcher.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { isUnanswered, notAnswered, type Peers } from './peers.ts';
 import { fitting } from './placement.ts';
-import { type Asked, QueueFile } from './queue-file.ts';
+import { type Asked, QueueFile, type Submitter } from './queue-file.ts';
 import type { ResultStore } from './result-store.ts';
 import type { TaskStorage } from './storage.ts';
 import { interrupted, isOver, newTask, type Party, type Task, withoutProof } from './task.ts';
+
+const RIGHTS_CHECK_MS = 1_000;
 
 interface Parts {
   readonly peers: Peers;
@@ -29,6 +31,10 @@ interface Parts {
   readonly path: string;
   readonly storage: TaskStorage;
   readonly runningPerOwnerMax: number;
+  /** Why the operator may no longer act, if so. */
+  readonly revocationOf?: ((operator: Submitter) => string | undefined) | undefined;
+  /** Stops a task if it runs on this node. */
+  readonly stopHere: (id: string, reason: string) => boolean;
   readonly log: Log;
 }
 
@@ -69,10 +75,10 @@ export class Dispatcher {
       performance.now(),
       parts.runningPerOwnerMax,
     );
-    for (const { order, wish } of kept) {
+    for (const { order, wish, operator } of kept) {
       // After a restart no client is left to write its input.
       const task = newTask({ ...order, input: false }, this.#parts.peers.self);
-      this.#asked.set(order.id, { order: { ...order, input: false }, wish, task });
+      this.#asked.set(order.id, { order: { ...order, input: false }, wish, operator, task });
     }
     for (const { job, phase, node, attempt } of this.#queue.entries) {
       if (phase !== 'over') this.#takeUp(job.id, phase === 'running' ? node : null, attempt);
@@ -165,7 +171,7 @@ export class Dispatcher {
     this.#file.write(
       output.keep.flatMap((entry) => {
         const asked = this.#asked.get(entry.job.id);
-        return asked === undefined ? [] : [{ entry, order: withoutProof(asked.order), wish: asked.wish }];
+        return asked === undefined ? [] : [{ entry, order: withoutProof(asked.order), wish: asked.wish, ...(asked.operator && { operator: asked.operator }) }];
       }),
       output.drop,
     );
@@ -209,6 +215,8 @@ export class Dispatcher {
         }
         this.#step({ kind: 'try', id, node: node.aid });
         await this.#file.confirmed();
+        const revocation = this.#revocationOf(id);
+        if (revocation !== undefined) this.withdraw(id, revocation);
         // A task that can no longer be stored is not sent, because the next start would send it again.
         if (task.isOver || this.#isClosed) return this.#answer(id, choice);
         try {
@@ -256,12 +264,34 @@ export class Dispatcher {
   #watch(task: Task): void {
     const { id } = task.view;
     this.#parts.results.add(task);
+    if (this.#asked.get(id)?.operator !== undefined) this.#watchRights(task);
     void task.over.then(async () => {
       if (this.#isClosed && this.#file.has(id)) return; // the next start handles it
       this.#step({ kind: 'over', id });
       if (!this.#queue.entries.some(({ job }) => job.id === id)) this.#asked.delete(id);
       await this.#parts.results.keep(task);
     });
+  }
+
+  /** The node that runs a task knows its operator only from a signature, which expires while the task waits and is lost in a restart. */
+  #watchRights(task: Task): void {
+    const { id } = task.view;
+    let hasWaited = false;
+    const timer = setInterval(() => {
+      const isWatched = !this.#isClosed && !task.isOver && this.#asked.has(id);
+      const reason = isWatched ? this.#revocationOf(id) : undefined;
+      if (!isWatched) clearInterval(timer);
+      if (reason === undefined || this.withdraw(id, reason) || this.#parts.stopHere(id, reason)) return;
+      // The node that runs it gets one round to stop it by itself, and so to give the reason.
+      if (!hasWaited) return void (hasWaited = true);
+      clearInterval(timer);
+      this.recall(task, reason).catch((error: unknown) => this.#parts.log('error', `task ${id} was not cancelled: ${messageOf(error)}`));
+    }, RIGHTS_CHECK_MS).unref();
+  }
+
+  #revocationOf(id: string): string | undefined {
+    const operator = this.#asked.get(id)?.operator;
+    return operator && this.#parts.revocationOf?.(operator);
   }
 
   /** Resumes a task that a restart interrupted. */

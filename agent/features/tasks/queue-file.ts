@@ -16,10 +16,18 @@ import type { PlacementConstraints } from './placement.ts';
 import type { TaskStorage } from './storage.ts';
 import type { TaskOrder } from './task.ts';
 
+/** The operator who submitted a task, and the commit index at that time. */
+export interface Submitter {
+  readonly name: string;
+  readonly key: string;
+  readonly index: number;
+}
+
 /** Everything needed to submit a task again. */
 export interface Asked {
   readonly order: TaskOrder;
   readonly wish: PlacementConstraints;
+  readonly operator?: Submitter | undefined;
 }
 
 export interface KeptTask extends Asked {
@@ -41,6 +49,7 @@ const keptTask = z.strictObject({
   }),
   order: z.strictObject({ id, attempt: count, ...orderFields }),
   wish: z.strictObject({ needs: z.string(), prefers: z.string(), on: z.string().nullable(), holders: z.array(z.string()).readonly().optional() }),
+  operator: z.strictObject({ name: z.string(), key: z.string(), index: count }).optional(),
 });
 const record = z.strictObject({ kept: keptTask.optional(), dropped: id.optional() });
 

@@ -33,6 +33,7 @@ export function start(platform: Platform): Service<'tasks'> {
       launcher: async () => (await import('./in-image.ts')).withImages(await platform.workloads.launcher(), platform),
       onOrder: ({ proof }, from) => platform.activity.record(from, 'tasks', accountedTo(platform.authority.ofPeer(from, proof))),
       watchRights: ({ proof }, from, onEnd) => platform.authority.watch(platform.authority.ofPeer(from, proof), onEnd),
+      revocationOf: (operator) => platform.authority.revocationOf(operator),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
       skills: settings.skills,
       providedSkills: (order) => providedSkills?.(order),
@@ -102,7 +103,10 @@ export function start(platform: Platform): Service<'tasks'> {
       },
       'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
       ...drains.handlers,
-      run: async (request, { principal: { proof } }) => (await load()).run({ ...request, proof, ...(usesStore(request) && (await locateInputs(request))) }),
+      run: async (request, { principal: { proof, name, key } }) => {
+        const operator = key === undefined ? undefined : { name, key, index: node.credentials.commitIndex() };
+        return (await load()).run({ ...request, proof, ...(usesStore(request) && (await locateInputs(request))) }, operator);
+      },
       'run-all': async (request, { principal: { proof } }) =>
         (await load()).runAll({ ...request, proof, ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }) }),
       'place-set': async (constraints) => (await load()).placeSet(constraints),

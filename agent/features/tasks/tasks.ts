@@ -24,7 +24,7 @@ import { traceTask } from './task-spans.ts';
 import { type RightsWatcher, TaskServer } from './task-server.ts';
 import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
 import { type PlacementView, placementView, type SetConstraints, type PlacementConstraints } from './placement.ts';
-import { queuePath } from './queue-file.ts';
+import { queuePath, type Submitter } from './queue-file.ts';
 import { Runner } from './runner.ts';
 import { ResultStore } from './result-store.ts';
 import type { Skills } from './skills.ts';
@@ -44,6 +44,7 @@ export interface TasksOptions {
   /** Called with each order from another node. */
   readonly onOrder?: (order: TaskOrder, from: string) => void;
   readonly watchRights?: RightsWatcher;
+  readonly revocationOf?: (operator: Submitter) => string | undefined;
   /** What a task is granted. Throws if it claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
   /** The owner lets others run commands here. */
@@ -131,6 +132,8 @@ export class Tasks {
       results,
       path: queuePath(folder),
       storage: options.storage,
+      revocationOf: options.revocationOf,
+      stopHere: (id, reason) => runner.stop(id, 'cancelled', reason),
       get runningPerOwnerMax() {
         return options.runningPerOwnerMax;
       },
@@ -143,11 +146,11 @@ export class Tasks {
     this.#results.sweep();
   }
 
-  async run({ needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest): Promise<RunAnswer> {
+  async run({ needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest, operator?: Submitter): Promise<RunAnswer> {
     const wish = { needs, prefers, on, ...(holders && { holders }) };
     if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
     if (repeatable && order.input) throw new Fault('RN-TASK-003', 'a --repeatable task cannot read standard input, because it could not be replayed');
-    const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish }, { owner, priority, repeatable });
+    const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish, operator }, { owner, priority, repeatable });
     return { placement: placementView(choice), task: task.view };
   }
 

@@ -1,8 +1,6 @@
 /** Samples the peers' traffic counters and applies restrictions. The agent's Sentinel decides which. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { admissionOf } from '#mesh/admission/admission-kind.ts';
-import { confirmedBy } from '#mesh/approvals/endorsement.ts';
-import { aidText } from '#mesh/hcth/identity-text.ts';
 import { LABELS } from '#mesh/hcth/labels.ts';
 import { type SignedObject, signObject, verifyObject } from '#mesh/hcth/signed-object.ts';
 import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
@@ -16,7 +14,7 @@ export interface MemberSample {
   readonly voter: boolean;
   /** Verified or invited. */
   readonly isOwnerAdmitted: boolean;
-  /** The owner works from it: it created the mesh, or an admin's latest signed request came from it. */
+  /** It created the mesh, so the owner probably works from it. */
   readonly isConsole: boolean;
 }
 
@@ -54,13 +52,11 @@ export class PeerMonitor {
   sample(): MeshSample | null {
     const { mesh, now } = this.#node;
     if (mesh === null) return null;
-    const signed = [...mesh.approvals.requests.values()].findLast((state) => confirmedBy(mesh.approvals, state) !== undefined);
-    const signedAt = signed && aidText(signed.request.host);
-    const self = this.#member(this.#node.self.text, signedAt);
+    const self = this.#member(this.#node.self.text);
     if (self === undefined) return null;
     const peers: PeerSample[] = [];
     for (const peer of this.#node.peers.values()) {
-      const member = this.#member(peer.text, signedAt);
+      const member = this.#member(peer.text);
       if (member === undefined) continue;
       peers.push({
         ...member,
@@ -105,7 +101,7 @@ export class PeerMonitor {
     return key !== undefined && verifyObject(this.#node.crypto, key, LABELS.report, report);
   }
 
-  #member(aid: string, signedAt: string | undefined): MemberSample | undefined {
+  #member(aid: string): MemberSample | undefined {
     const member = this.#node.mesh?.member(aid);
     return (
       member && {
@@ -113,7 +109,7 @@ export class PeerMonitor {
         name: member.name,
         voter: member.voter,
         isOwnerAdmitted: admissionOf(member) !== 'unattended',
-        isConsole: aid === signedAt || member.record === null,
+        isConsole: member.record === null,
       }
     );
   }

@@ -27,9 +27,16 @@ test('a first activity raises one notice for the whole mesh, which ends after a 
   expect(problems(world, 1)).toEqual(['n4 started tasks on n2; over 10 times as many as in any hour before']);
 });
 
-test("an operator's and the console's requests are listed, but raise nothing", () => {
+test('the console is quarantined for harm like any other member', () => {
   const world = started();
-  world.run(3, [does(4, 'deletions', 5_000, { harmful: 5_000, operator: 'kim' }), does(0, 'deletions', 5_000, { harmful: 5_000 })]);
+  world.run(1, [does(0, 'overwrites', 500, { harmful: 500 })]);
+  expect(stages(world, 0)).toBe('- quarantine quarantine quarantine quarantine');
+  expect(problems(world, 1)).toEqual(['n0 deleted or overwrote more than 400 objects that other nodes wrote']);
+});
+
+test("an operator's requests and the console's harmless ones are listed, but raise nothing", () => {
+  const world = started();
+  world.run(3, [does(4, 'deletions', 5_000, { harmful: 5_000, operator: 'kim' }), does(0, 'deletions', 5_000)]);
   expect([problems(world, 1), stages(world, 4)]).toEqual([[], 'normal normal normal normal -']);
   expect(statusView(world.observers[1]).peers.at(-1).activity).toMatchObject([{ kind: 'deletions', operator: 'kim', count: 15_000 }]);
 });

@@ -72,8 +72,8 @@ export interface Environment {
   elapsed(): number;
   /** Digests of the lists of versions that the quorum has approved for freeing. */
   approvedLists(): readonly string[];
-  /** The operator who signed this proof for that node, if it is valid now. */
-  operatorOf(node: string, proof: string): string | undefined;
+  /** The operator who signed this proof for that node, if it is valid at that time. */
+  operatorOf(node: string, proof: string, at: number): string | undefined;
   /** Returns the function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
   randomHex(bytes: number): string;

@@ -61,6 +61,13 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
   return plan;
 }
 
+/** For a caller who may not restore purged versions. */
+export function withoutPurged({ reversals, skips }: RevertPlan): RevertPlan {
+  const isPurged = ({ restore }: Reversal): boolean => restore !== undefined && 'purge' in restore;
+  const refused = reversals.filter(isPurged).map(({ name }) => ({ name, reason: 'it was purged, so only an admin can restore it' }));
+  return { reversals: reversals.filter((reversal) => !isPurged(reversal)), skips: [...skips, ...refused] };
+}
+
 /** Returns what was done. A name whose earlier version cannot be read is skipped; any other failure ends the run. */
 export async function revert(writer: Writer, { reversals, skips }: RevertPlan, author: Author): Promise<RevertPlan> {
   const done: RevertPlan = { reversals: [], skips: [...skips] };

@@ -277,7 +277,8 @@ export class StorageNode {
     push: async ({ records, key, proof }, from) => {
       if (key !== undefined && this.#log.keys !== undefined && this.#log.keys.get(key) === undefined)
         throw new Fault(errors['RN-OBJECT-004'], 'this node does not have the newest key yet');
-      const source = { kind: 'push', from, operator: proof === undefined ? undefined : this.#env.operatorOf(from, proof) } as const;
+      const operator = proof === undefined ? undefined : this.#env.operatorOf(from, proof, this.cluster.clock.now(this.#env.members()));
+      const source = { kind: 'push', from, operator } as const;
       await this.#database.commit(() => records.forEach((record) => this.#log.apply(record, source)));
       return { value: null };
     },

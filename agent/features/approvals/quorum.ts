@@ -1,0 +1,32 @@
+/** Says why the voters cannot approve a request. Pure. */
+import { Fault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+
+type Status = Pick<StatusView, 'mesh' | 'nodes'>;
+
+const isOffline = ({ self, liveness }: NodeView): boolean => !self && liveness !== 'up';
+const isQuarantined = ({ access }: NodeView): boolean => access?.suspended === 'quarantine';
+
+/** Such as `1 of 3 voters can approve, and 2 must: laptop is offline, shed is quarantined`. Undefined if enough can. */
+export function missingQuorum(
+  { mesh, nodes }: Status,
+  needed: number,
+  isAbsent = (node: NodeView) => isOffline(node) || isQuarantined(node),
+): string | undefined {
+  const absent = nodes.filter((node) => node.voter && isAbsent(node));
+  if (mesh === null || absent.length === 0 || mesh.voters - absent.length >= needed) return undefined;
+  const causes = absent.map((node) => `${node.name} is ${isQuarantined(node) ? 'quarantined' : 'offline'}`);
+  return printable(`${mesh.voters - absent.length} of ${mesh.voters} voters can approve, and ${needed} must: ${causes.join(', ')}`);
+}
+
+export function quorumAdvice({ nodes }: Status): string {
+  const quarantined = nodes.find((node) => node.voter && isQuarantined(node));
+  return `Bring a voter online${quarantined === undefined ? '' : printable(`, or run \`robonet sentinel release ${quarantined.name} --local\` on each other node`)}.`;
+}
+
+/** For a command whose first steps would wait for the replicated store. */
+export function requireQuorum(status: Status, next = quorumAdvice(status)): void {
+  const missing = missingQuorum(status, status.mesh?.quorum ?? 0, isOffline);
+  if (missing !== undefined) throw new Fault('RN-MESH-019', `the mesh has no quorum: ${missing}`, { next });
+}
