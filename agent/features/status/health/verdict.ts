@@ -136,7 +136,10 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
     return [{ code, severity: 'notice', text: 'its agent is too old to report its problems', next: 'Run `robonet update --everywhere`.' }];
   // A laptop that has just gone to sleep still counts as up for some seconds.
   if (check.failure === 'silent' && node.capabilities?.sleeps === true) return [];
-  const next = `Run \`robonet doctor\` here and on ${node.name}. If its agent is frozen, run \`sudo systemctl restart robonet\` there.`;
+  const next =
+    check.failure === 'refused'
+      ? `Run \`robonet status\` on ${node.name}.`
+      : `Run \`robonet doctor\` here and on ${node.name}. If its agent is frozen, run \`sudo systemctl restart robonet\` there.`;
   return [{ code, severity: 'warning', text: `its health is unknown: ${check.detail}`, next }];
 }
 
