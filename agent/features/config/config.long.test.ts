@@ -125,6 +125,7 @@ test('CONF-03 a port that works is confirmed; a port in use or a missing interfa
   expect((await run('config set port 7600 --node e')).err).toContain('EADDRINUSE');
   expect((await run('config set interfaces nosuch0 --node e')).err).toContain('no usable network interface');
   expect([e.node.port, settings(e).interfaces]).toEqual([7500, []]);
+  for (const edit of [`peers ${a.host}`, 'discovery false']) expect((await json(`config set ${edit} --node e`)).change.stages, edit).toHaveLength(1);
 });
 
 test('CONF-05 a returning node applies missed changes in order and shows a local edit as a conflict', async () => {
@@ -161,6 +162,7 @@ test('CONF-07 a secret is stored nowhere in clear, only its nodes read it, and r
   b.platform('secrets').log('error', `login with ${secret} failed`);
   expect(b.logged.at(-1)).toBe('error login with *** failed');
   await eventually(async () => expect((await json('secret list')).secrets).toMatchObject([{ nodes: ['b'], dependants: ['service web on b'] }]));
+  for (const line of ['secret list', 'secret list --json', 'config history --json']) expect(await ok(line)).not.toContain(secret);
   for (const { directory } of mesh.agents)
     for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true }).filter((each) => each.isFile()))
       expect(readFileSync(join(entry.parentPath, entry.name)).includes(secret), entry.name).toBe(false);

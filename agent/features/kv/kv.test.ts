@@ -28,8 +28,12 @@ test('one of several contenders gets a lock, and a key with a time to live expir
   const tries = await Promise.all([voter, member, member].map((agent) => agent.robonet(['kv', 'put', 'lock', 'x', '--if-revision', '0', '--ttl', '1h'])));
   expect(tries.map(({ code }) => code).sort((a, b) => a - b)).toEqual([0, 1, 1]);
   expect(tries.find(({ code }) => code === 1).err).toContain('"lock" already exists at revision');
-  await kv('put', 'lock', 'x', '--ttl', '1s');
+  const beganAt = performance.now();
+  const { revision } = await json('put', 'lock', 'x', '--ttl', '1s');
   await eventually(async () => expect((await kv('get', 'lock')).err).toContain('there is no key "lock"'));
+  expect(performance.now() - beganAt).toBeGreaterThanOrEqual(1_000);
+  expect((await json('put', 'lock', 'y', '--if-revision', '0')).revision).toBeGreaterThan(revision);
+  await kv('delete', 'lock');
 });
 
 test('values come back byte for byte, up to the limit', async () => {

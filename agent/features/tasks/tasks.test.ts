@@ -288,6 +288,12 @@ describe('a request that cannot be met', () => {
     });
   });
 
+  it('finds only the submitting node for a trust that no other has earned', async () => {
+    await expect(at('attic').run({ ...order, needs: 'trust=1 cores=4' })).rejects.toThrow(
+      /attic: cores 2 < 4; cellar: trust 0.50 < 1.00|cellar: trust 0.50 < 1.00; attic: cores 2 < 4;/,
+    );
+  });
+
   it.each([
     [{ needs: 'room=atic' }, '(did you mean room=attic?)'],
     [{ needs: 'corse=4' }, '(did you mean cores?)'],

@@ -156,6 +156,7 @@ steps:
   ship: { call: kv.list, after: ask }
   blocked: { run: date, after: no }
   handler: { sleep: 10ms, after: blocked, when: failure }
+  cleanup: { sleep: 10ms, after: blocked, when: always }
 `,
     );
     const { id } = await json('run', path, '--detach');
@@ -171,6 +172,7 @@ steps:
       no: { state: 'failed', note: 'rejected by default after 100 ms' },
       blocked: { state: 'skipped' },
       handler: { state: 'succeeded' },
+      cleanup: { state: 'succeeded' },
     });
   });
 
