@@ -26,7 +26,7 @@ import { robonetProgram } from './stage/programs.ts';
 const NAMES = ['one', 'two', 'three'] as const;
 const SERVES_WITHIN_MS = 3_000;
 const STATE = '/var/lib/robonet';
-/** A disk that is full is noticed with the next write. */
+/** A full disk is noticed within five seconds. Until then the leader writes to its reserve. */
 const FULL_SERVES_WITHIN_MS = 6_000;
 const SLOW_DISK_MS = 300;
 const crypto = createNodeCrypto();
@@ -134,9 +134,10 @@ test.each([
   const leader = lan.host(before.leader!);
   const other = NAMES.map((name) => lan.host(name)).find((host) => host !== leader)!;
   await hurt(leader);
-  const served = await waitFor('an invitation is made without it', { withinMs: 20_000, everyMs: 50, evidence: lan.evidence }, async () =>
-    robonetOk(other, ['invite']),
-  );
+  const served = await waitFor('an invitation is made without it', { withinMs: 20_000, everyMs: 50, evidence: lan.evidence }, async () => {
+    await robonetOk(other, ['invite']);
+    return ![null, leader.name].includes((await statusOf(other)).mesh!.leader);
+  });
   await mend(leader);
   record({
     useCase: 'MESH-05',
