@@ -127,7 +127,7 @@ describe('the quorum of a class', () => {
 describe('evictions', () => {
   let barred: CommandView;
 
-  test('SECU-10 the word of one node is not enough; a rightful one binds who was off during the vote', async () => {
+  test('SECU-10 one node cannot evict another, and an eviction binds a node that was off; MESH-09 a missing quorum is named', async () => {
     const [one, two, five] = ['one', 'two', 'five'].map((name) => lan.host(name));
     const slander = await ask(five!, one!, ['node', 'bar', 'guest', '--reason', 'slander']);
     expect(slander.command).toMatchObject({ phase: 'open', needed: 4 });

@@ -40,6 +40,7 @@ test('CONF-04 an unhealthy canary stops the rollout and reverts, and the others 
   expect([stages[0], reverts.map(({ node }) => node)]).toEqual([['b'], ['b']]);
 });
 
+// Not shown: the order in which the changes are applied, which `config.long.test.ts` shows.
 test('CONF-05 a returning node applies three missed changes, and shows a local edit as a conflict', async () => {
   await lan.host('a').powerCut();
   await eventually('robonet config set tasks_per_user 11');
@@ -52,6 +53,7 @@ test('CONF-05 a returning node applies three missed changes, and shows a local e
   await sh('robonet config unset log_level');
 });
 
+// Not shown: a backup. The test searches the state folders, which hold the history, and logs, process lists and a capture.
 test('CONF-07 a secret is nowhere in clear, only its node reads it, and revoking it names the dependants', async () => {
   const secret = 'quince-and-medlar-2031';
   const capture = await Capture.start(lan.host('b'), 'tcp');

@@ -91,6 +91,7 @@ test('tools, a JSON schema and embeddings work with the official client', async 
   expect([JSON.parse(json), vector.length]).toEqual([{ ok: true }, 64]);
 });
 
+// Not shown: a request in flight when its node stops, and two clients: one client asks one node. `forge.test.ts` shows a broken stream that moves or fails.
 test('FORGE-08 an OpenAI client chats and streams, requests spread, and they go on when a node stops', async () => {
   await startLlama('b', 'tiny', '8080', '--chat-template', 'chatml');
   const ask = (openai) =>

@@ -237,6 +237,7 @@ test('hostile load: over all attacks, every honest ping is answered', () => {
   recordSlowdown('all attacks', median(all.attack) / Math.max(median(all.rest), median(all.control)));
 });
 
+// Not shown: the limit of 10 % on slower round trips. The slowdown is recorded.
 test('MESH-11 under a flood of half-open and broken connections every honest ping is answered', async () => {
   const trips: Record<'rest' | 'attack', number[]> = { rest: [], attack: [] };
   await under('broken', async (attack) => {

@@ -43,7 +43,7 @@ const lan = useLan(
   },
 );
 
-// Not shown: a whole day. The test adds a replayed day of history to an idle window, extrapolated.
+// Not shown: a budget for CPU, memory or network, which are only reported, and a whole day. One node's idle writes are extrapolated, plus a replayed day of history.
 test('MONR-09 every node reports its cost, and an idle node stays within the write budget', async () => {
   const { nodes } = await json('a', 'metrics', '--cost');
   for (const { cost } of nodes) expect(Math.min(cost.cpuPercent, cost.memoryBytes, cost.networkBytesPerDay)).toBeGreaterThan(0);
@@ -108,6 +108,7 @@ test('MONR-05 one grouped alert reaches the webhook once although the leader die
   );
 }, 300_000);
 
+// Not shown: the redundancy of stored objects, and a firing alert. The test compares the copies of the metrics history, and no alert fires.
 test('MONR-01 status agrees on all nodes', async () => {
   const task = await sh('a', 'robonet run --detach --on d -- sleep 300');
   const summaryAt = async (name) => {
@@ -205,6 +206,7 @@ test('MONR-06 the timeline is in causal order despite skewed clocks, and has the
   expect(Math.round(clocks.find(({ node }) => node === 'den').aheadMs / MINUTE)).toBe(-5);
 });
 
+// Not shown: a whole hour. The node has a few minutes of history.
 test('MONR-03 peers serve the last hour of a destroyed node and mark the gap at its end', async () => {
   // b can still suspect e after a has declared it down.
   await until('b sees e down', async () => expect((await nodeAt('b', 'e')).liveness).toBe('down'));

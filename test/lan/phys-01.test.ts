@@ -70,6 +70,7 @@ async function pendingOn(name: string): Promise<readonly PendingBoard[]> {
   return (await robonetOk<{ readonly pending: readonly PendingBoard[] }>(lan.host(name), ['requests'])).pending;
 }
 
+// Not shown: the image itself, which `npm run test:images` boots, and network settings in the seed. A board is pending only if its invitation is unusable.
 test('PHYS-01 a board joins by itself, the mesh of its invitation and no other, and keeps no invitation', async () => {
   const [seed = {}, other = {}] = await seedsOfBatch(['attic-pi', 'barn-pi']);
   const token = seed.invitation ?? '';

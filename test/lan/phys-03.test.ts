@@ -82,6 +82,7 @@ test('PHYS-03 the owner sees the host key, enters both passwords, and the host i
   }
 });
 
+// Not shown: a host whose processor type differs from the laptop's, and an upload that fails its checksum.
 test('PHYS-03 what runs there is the executable of its architecture, byte for byte, as a real service', async () => {
   const pi = lan.host('pi');
   const ours = createHash('sha256').update(readFileSync(robonetProgram())).digest('hex');

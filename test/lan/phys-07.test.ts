@@ -63,6 +63,7 @@ test('PHYS-07 within 10 s everyone sees one identity on two machines, with both 
     await waitFor(`${machine.name} knows of it`, { withinMs: 10_000, evidence: lan.evidence }, async () => (await statusOf(machine)).state === 'contested');
 });
 
+// Not shown: a task that continues on the original, which only answers pings, and a task or secret for the copy, which has no link to any member.
 test('PHYS-07 the newcomer gets nothing, the original goes on', async () => {
   const second = await statusOf(lan.host('second'));
   expect(second.nodes.filter((node) => !node.self && node.liveness === 'up')).toEqual([]);

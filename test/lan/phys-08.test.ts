@@ -46,6 +46,7 @@ async function changeSeenBy(observer: string): Promise<string | undefined> {
   return (await piSeenBy(observer))?.conditions.find((condition) => condition.kind === 'hardware-changed')?.text;
 }
 
+// Not shown: a placement after the reboot; the test reads the announced memory.
 test('PHYS-08 less memory: a before/after difference, and the old capability is gone everywhere', async () => {
   const before = (await piSeenBy('bystander'))?.capabilities?.memoryBytes ?? 0;
   expect(before).toBeGreaterThan(3_000_000_000);
@@ -72,6 +73,7 @@ test('PHYS-08 another card: a before/after difference naming the disk', async ()
   expect(text.value).toMatch(/→|->|from .* to|was .* (is|now)|before .* after/i);
 });
 
+// Not shown: a node that was a voter before its serial changed.
 test('PHYS-08 another board serial: the old identity is not used, and the node waits for approval', async () => {
   const pi = lan.host('pi');
   const old = await fingerprintOf(pi);

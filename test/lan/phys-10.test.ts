@@ -1,7 +1,7 @@
 /**
  * PHYS-10: the owner retires a node. Nothing new begins there, what runs comes to its end, the mesh takes over its vote, and "safe to unplug" appears only when that is
  * true. Unplugged before that, exactly the tasks that were put at risk are listed, on every node. A replacement takes over name and role, with a new identity and
- * trust 0. (Files are not there yet: what a node alone holds are results of tasks.)
+ * trust 0.
  */
 import { expect, test } from 'vitest';
 import type { DrainView } from '#agent/features/tasks/contract.ts';
@@ -60,6 +60,7 @@ async function stageSeenBy(observer: Host, stage: DrainView['stage']): Promise<D
   return value;
 }
 
+// Not shown: stored objects: that their copies move during a drain, and that those at risk are listed.
 test('PHYS-10 unplugged too early: every node lists exactly the tasks that were put at risk', async () => {
   const [laptop, pi, shed] = MEMBERS.map((name) => lan.host(name));
   // A result that another node has is not at risk.

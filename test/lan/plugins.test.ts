@@ -93,6 +93,7 @@ test('PLUG-04 an update with more permissions activates only after approval', as
   expect(await sh('robonet run --skill grow; robonet plugin remove grow >&2')).toBe('new');
 });
 
+// Not shown: single missed heartbeats. The test checks that no member is declared down.
 test('PLUG-05 a plugin is stopped at each limit, restarts with back-off, and is disabled everywhere after three crashes', async () => {
   const script = `#!/bin/sh
 case $3 in

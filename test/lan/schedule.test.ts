@@ -39,6 +39,7 @@ const problems = async (): Promise<readonly Problem[]> => (await statusOf(lan.ho
 /** A fast clock starts from the real time again after a power cut, and must first catch up. */
 const within = { withinMs: 90_000, evidence: () => lan.evidence() };
 
+// Not shown: speech, and a night. The sentence is typed, and the confirmed schedule runs every two minutes.
 test('WFL-09 a sentence becomes a draft, a schedule, copies, and a message when a copy fails', async () => {
   const [attic, shed] = [lan.host('attic'), lan.host('shed')];
   const { draft, steps } = await robonetOk<{ readonly draft: Draft; readonly steps: readonly { readonly kind: string }[] }>(attic, ['do', '--plan', nightly]);

@@ -81,6 +81,7 @@ test('SECU-01 after the phrase was compared they are peers with trust 0', async 
   }
 });
 
+// Not shown: a task that requires trust. The test reads the rights that `trust --explain` lists, and TASK-02 shows the refusal.
 test('SECU-01 at trust 0 nothing that requires trust is permitted, and trust explains so', async () => {
   const explained = await lan.host('kitchen').check(['robonet', 'trust', 'attic', '--explain', '--no-color']);
   expect(explained).toMatch(/T0/);

@@ -101,6 +101,7 @@ test('SECU-03 four machines have earned the right to work', async () => {
     });
 });
 
+// Not shown: running work that leaves the node. The test shows that the node loses its rights to work.
 test('SECU-03 an entry that was edited, dropped, moved or became unreadable is named on both sides, and costs what is stated', async () => {
   const owner = lan.host('owner');
   const expected = new Map<string, { readonly index: number; readonly before: NodeView }>();

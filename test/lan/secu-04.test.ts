@@ -37,6 +37,7 @@ async function powerCycle(change: () => Promise<void> = async () => undefined): 
   await pi.check(['robonet', 'agent', 'start']);
 }
 
+// Not shown: writes that the power cut itself loses. The test puts back an earlier copy of the state folder.
 test('SECU-04 a power cut that takes the last entries with it: both sides go on from the last common one, as a benign rollback', async () => {
   const pi = lan.host('pi');
   const before = (await statusOf(pi)).self;

@@ -76,6 +76,7 @@ async function ledAstray(during: () => Promise<void>): Promise<void> {
   }
 }
 
+// Not shown: a day of traffic. The capture covers a join, pings and a restart.
 test('SECU-06 a capture of joining, working and restarting shows no payload and no secret', async () => {
   const [victim, friend, third] = [lan.host('victim'), lan.host('friend'), lan.host('third')];
   const capture = await Capture.start(victim, 'ip');

@@ -43,7 +43,7 @@ async function addFaultyMember(founder: Host, name: string) {
 }
 
 describe.concurrent('Sentinel', () => {
-  // Not shown: the hour of learning. The test lets the nodes learn for a minute, and saves that as an hour.
+  // Not shown of SECU-08: the hour of learning. The test lets the nodes learn for a minute, and saves that as an hour.
   test('SECU-08 two observers agree on ten times the usual messages; SECU-10 a false accuser only loses weight', async () => {
     const observers = await meshOf('desk', 'porch');
     const [desk, porch] = observers;
@@ -91,7 +91,8 @@ describe.concurrent('Sentinel', () => {
     await shows(study, 'scanner', { stage: 'normal', history: [{ text: expect.stringContaining('closed ports') }, { text: 'scanner is back to normal' }] });
   });
 
-  // Not shown: the 30 quiet minutes that end a quarantine, and the check of the accused's chain, which the simulator covers.
+  // Not shown of SECU-09: the 30 quiet minutes that end a quarantine, and that a quarantined node approves nothing. The other tests show both.
+  // Not shown of SECU-10: the check of the accused's chain, which the simulator covers.
   test('SECU-08 SECU-09 SECU-10 new verbs lead to alert, quarantine and disconnect, which binds a node that was offline', async () => {
     const [laptop, attic, cellar, loft] = await meshOf('laptop', 'attic', 'cellar', 'loft');
     await sh(loft!, 'robonet agent stop');

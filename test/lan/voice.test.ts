@@ -170,7 +170,7 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
   await eventually('robonet voice settings --user ana | grep "80 %"; robonet voice settings | grep "100 %"', 'kitchen');
 });
 
-// Not shown: forty real nodes; a unit test covers their summary. The transcriber chooses among 4 names and 60 numbers.
+// Not shown: units, and forty real nodes; a unit test covers their summary. The transcriber chooses among 4 names and 60 numbers.
 test('VOIC-10 a transcriber recovers names and numbers from the spoken answer', async () => {
   const { answer } = await askAt('laptop', 'reboot kitchen', ['--out', '/tmp/out.wav']);
   await askAt('laptop', 'cancel');
@@ -214,6 +214,7 @@ test('VOIC-06 a renamed node can be spoken at once, and similar names lead to a 
   await rename('attic-pie', 'office');
 });
 
+// Not shown: that every voice function is reachable by switch, which `dialogue.test.ts` shows, and captions at a terminal. The test reads them as JSON.
 test('VOIC-09 one switch handles an incident: hear, inspect, confirm and approve', async () => {
   await sh('robonet voice settings --user sam --scan-time 1500ms');
   const terminal = await start('laptop', 'switch', '--user', 'sam', '--silent');

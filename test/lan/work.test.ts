@@ -92,12 +92,14 @@ async function running(host: Host, word: string): Promise<number> {
 }
 
 describe('a command', () => {
+  // Not shown: a run that requires resources, a skill and trust together. The test shows the refusal, for a label and trust.
   test('TASK-02 goes only where all is met that was asked for; else it is said what each node lacks', async () => {
     const { code, message } = await robonetRefused(lan.host('attic'), ['run', '--needs', 'room=cellar,trust=0.6', 'true']);
     expect(code).toBe('RN-TASK-001');
     for (const words of ['cellar: trust 0.00 < 0.60', 'shed: no room=cellar, trust 0.', 'attic: no room=cellar']) expect(message).toContain(words);
   });
 
+  // Not shown: the candidates' scores.
   test('TASK-03 says why there, and goes there again', async () => {
     const choices = [];
     for (let round = 0; round < 3; round += 1) choices.push(await run(lan.host('attic'), ['--prefer', 'room=shed'], ['true']));
@@ -249,6 +251,7 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     expect([how, rebooted]).toEqual(['reboot', ['cellar: rebooted']]);
   });
 
+  // Not shown: a memory requirement, and the result after 24 hours.
   test('TASK-01 runs without rights where it fits; every node has the result, also when the one that ran it is gone', async () => {
     const script = 'id -u; grep -o attic config.yaml; cat; cat /var/lib/robonet/identity* /etc/shadow; exit 7';
     const file = ['--file', '/etc/robonet/config.yaml'];

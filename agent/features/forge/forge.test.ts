@@ -58,7 +58,7 @@ test('a server is added only if it answers, with its key', async () => {
   expect((await forge('list', '--json')).out).not.toContain('sesame');
 });
 
-test('a stream that closes halfway continues on another striker, with one tool call and one charge', async () => {
+test('FORGE-03 FORGE-08 a stream that closes halfway continues on another striker, with one tool call and one charge', async () => {
   const toolCall = { name: 'reboot', arguments: '{"node":"attic"}' };
   const first = await add('first', { toolCall });
   await add('second', { toolCall, msPerToken: 40 });
@@ -71,7 +71,7 @@ test('a stream that closes halfway continues on another striker, with one tool c
   expect(rows.filter(({ user }) => user === 'editor')).toMatchObject([{ requests: 1, promptTokens: 10, completionTokens: 6 }]);
 });
 
-test('a server that cannot continue restarts the answer, or fails a stream that has begun', async () => {
+test('FORGE-08 a server that cannot continue restarts the answer, or fails a stream that has begun', async () => {
   const first = await add('first', { owner: 'library' });
   await add('second', { owner: 'library', msPerToken: 40 });
   first.options.cutAfter = 2;

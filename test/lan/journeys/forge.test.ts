@@ -30,7 +30,7 @@ test('FORGE-02 a question at any node streams from a striker that is named; with
   expect(await sh('robonet forge ask "Why is the sky blue?" 2>&1')).toMatch(/^tiny on (nas|attic):\nYou said: Why is the sky blue\?$/);
 });
 
-// Not shown: the retry of an item after its request has failed on every striker.
+// Not shown: the retry of an item after its request has failed on every striker, and the time that the slow striker adds at the end.
 test('FORGE-04 100 items spread over the strikers, the slow one gets few, and the order is that of the input', async () => {
   const items = (await sh('seq 100 > /tmp/items; robonet forge batch /tmp/items --json')).split('\n').map((line) => JSON.parse(line).answer);
   expect(items.map(({ text }) => text)).toEqual(Array.from({ length: 100 }, (_, at) => `You said: ${at + 1}`));
@@ -60,7 +60,7 @@ test('FORGE-07 token, time and energy limits keep the partial answer, and usage 
   expect(await sh('! USER=kim robonet forge ask more 2>&1')).toMatch(/kim has used \d+ of 5 tokens today/);
 });
 
-// Not shown: a late juror.
+// Not shown: a late juror, and traffic that returns with the rank.
 test('FORGE-09 a jury shows dissent, and an outvoted striker loses rank and traffic and earns rank back', async () => {
   const options = { model: 'judge', text: 'No, it is not.', msPerToken: 30 };
   await Promise.all(['nas', 'attic'].map((node) => startPacedModel(lan.host(node), 8080, options)));
@@ -89,6 +89,7 @@ test('FORGE-06 a model can only propose a command, which names its origin and ne
   expect(await sh('robonet audit')).not.toContain('reboot');
 });
 
+// Not shown: a tool call. `forge.test.ts` shows one that is made once across a broken stream.
 test('FORGE-03 a striker loses power in mid-answer, and another continues it once', async () => {
   const asking = await lan.host('laptop').start(['env', 'USER=lee', 'robonet', 'forge', 'ask', `${LONG} ${LONG} ${LONG}`, '--model', 'tiny']);
   await waitFor('the answer begins', { withinMs: 60_000, everyMs: 10 }, () => asking.stdout().includes('w1'));

@@ -62,7 +62,7 @@ test('SECU-10 false accusers achieve nothing and lose weight, until their report
   expect(view(world, 0, 4).stage).toBe('normal');
 });
 
-test("a report is dropped if it contradicts the target's chain or predates its release", () => {
+test("SECU-10 a report is dropped if it contradicts the target's chain or predates its release", () => {
   const world = learnt();
   world.observers[0].release(world.observers[0].peer('3'), 7);
   world.accuse(1, 3);
