@@ -53,7 +53,7 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
   const admin = await signIfAdmin(client, request, context);
   const beganAt = performance.now();
   let told = '';
-  let quorum: { readonly at: number; readonly words?: string } = { at: beganAt };
+  let quorum: { readonly at: number; readonly words?: string } = { at: beganAt + QUIET_MS - QUORUM_POLL_MS };
   let [steps, stepAt] = [0, beganAt];
   for (;;) {
     if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
