@@ -81,10 +81,15 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   await mkdir(path, { recursive: true });
   const unlock = await lockFolder(path);
   collectBuffersEarly();
-  const time = Date.now();
+  const startedAt = Date.now();
   const [result, volumes] = await run
     .run()
-    .then(async (objects) => [objects, await new VolumeBackup(client, context, folder).run({ ...options, keep: objects.generation.keep, time })] as const)
+    .then(async (objects) => {
+      const { keep, time: dated } = objects.generation;
+      // Both kinds of generation get the corrected time if this computer's clock is behind.
+      const time = Math.max(startedAt, objects.report.done.length > 0 ? (dated ?? 0) : 0);
+      return [objects, await new VolumeBackup(client, context, folder).run({ ...options, keep, time })] as const;
+    })
     .finally(unlock);
   const { report, generation, ...rest } = result;
   const failure = failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];

@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -25,6 +25,12 @@ const path = (name) => join(mesh.folder, name);
 const store = (...words) => a.robonet(['store', ...words]);
 const json = async (...words) => JSON.parse((await store(...words, '--json')).out);
 const put = (name, content) => a.client.call('objects.put', { name: `f/${name}` }, { body: [Buffer.from(content)] });
+const putWithClockOff = (offset, name, content) => {
+  const { clock } = a.platform('objects');
+  const now = clock.now.bind(clock);
+  const wrong = vi.spyOn(clock, 'now').mockImplementation(() => ({ ...now(), wall: now().wall + offset }));
+  return put(name, content).finally(() => wrong.mockRestore());
+};
 const contentOf = async (agent = a) => {
   const { objects } = await agent.client.call('objects.list', { prefix: 'f/' });
   const read = async ({ name }) => [name.slice(2), String(await buffer(agent.client.stream('objects.get', { name })))];
@@ -43,7 +49,7 @@ const flipByte = (file) => {
 const writeFormat1 = (folder, objects) => {
   mkdirSync(join(folder, 'data'), { recursive: true });
   writeFileSync(join(folder, 'backup.json'), `${JSON.stringify({ format: 1, key: key.id })}\n`);
-  const index = objects.map(({ name, version, content }) => ({ name, version, size: content.length, etag: version, metadata: {} }));
+  const index = objects.map(({ name, version, content, etag = version }) => ({ name, version, size: content.length, etag, metadata: {} }));
   writeFileSync(join(folder, 'index'), key.seal('backup index', Buffer.from(JSON.stringify(index)), randomBytes(12)));
   for (const { version, content } of objects)
     writeFileSync(join(folder, 'data', version), key.seal(`backup ${version} 0`, Buffer.from(content), randomBytes(12)));
@@ -91,6 +97,26 @@ test('a backup of format 1 restores and continues, and keeps what the store has 
   await store('restore', '--from', folder, '--missing');
   expect(await contentOf()).toEqual({ known: 'newest', lost: 'only here' });
   expect((await store('backup', folder)).code).toBe(0);
+});
+
+test('--missing keeps a later change and cures a loss, also after a wrong clock', async () => {
+  const folder = path('missing');
+  writeFormat1(folder, [{ name: 'f/lost', version: 'f'.repeat(32), content: 'from the future', etag: hash('md5', 'from the future') }]);
+  await put('edited', 'old');
+  expect((await store('backup', folder)).code).toBe(2);
+  // The id of the next version begins with a time before that of the version which it replaces.
+  const edit = await putWithClockOff(-600_000, 'edited', 'new');
+  expect(Number.parseInt(edit.version.slice(0, 12), 16)).toBeLessThan(edit.previousAt);
+  expect((await json('restore', '--from', folder, '--missing')).done).toMatchObject([{ name: 'f/lost' }]);
+  expect(await contentOf()).toEqual({ edited: 'new', lost: 'from the future' });
+  expect((await store('restore', '--from', folder, '--missing', '--dry-run')).err).toContain('The backup was not read');
+  expect((await store('backup', folder)).code).toBe(0);
+});
+
+test('a generation is not dated before the objects that it adds', async () => {
+  const { storedAt } = await putWithClockOff(60_000, 'ahead', 'x');
+  await store('backup', path('dated'));
+  expect((await store('restore', '--from', path('dated'), '--as-of', new Date(storedAt - 1).toISOString())).err).toContain('generation from that time');
 });
 
 test('a run that fails at any write leaves every object restorable, and the next one finishes', async () => {

@@ -40,10 +40,21 @@ export function resolve({ entries, fallbacks }: Generation, hasContent: (entry: 
   return entries.map((entry) => (hasContent(entry) ? entry : (earlier.get(entry.name) ?? entry)));
 }
 
-/** The earlier entries that the listing would drop, or take back to an older version. A version begins with its time. */
+/** Whether the object is what a restore of the entry yields. An object that was stored in parts comes back with another ETag. */
+export function isCopyOf({ etag, version, metadata }: Entry, object: Pick<Entry, 'etag' | 'metadata'>): boolean {
+  return (
+    (object.etag === etag || object.metadata['restored-from'] === version) &&
+    Object.entries(metadata).every(([key, value]) => key === 'restored-from' || object.metadata[key] === value)
+  );
+}
+
+/** The earlier entries that the listing would drop, or may take back to older content. A version begins with its writer's clock, which can be wrong. */
 export function displaced(earlier: readonly Entry[], listed: readonly Entry[]): Entry[] {
   const current = byName(listed);
-  return earlier.filter(({ name, version }) => (current.get(name)?.version ?? '') < version);
+  return earlier.filter((entry) => {
+    const object = current.get(entry.name);
+    return object === undefined || (object.version < entry.version && !isCopyOf(entry, object));
+  });
 }
 
 /** The store's objects, and the earlier entries that it has no record of. */

@@ -12,9 +12,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { type Entry, resolve } from './generations.ts';
+import { isCopyOf, resolve } from './generations.ts';
 import { chooseGeneration, openBackup } from './open-backup.ts';
 import { attributesOf, restoreBuckets } from './s3-state.ts';
+import { unknownVersions } from './unknown-versions.ts';
 import { restoreAbsentVolumes } from './volume-restore.ts';
 
 export async function restoreBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -33,20 +34,25 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
   for (const entry of entries)
     if (fallbacks.has(entry)) output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
-  const isDryRun = invocation.flag('dryRun');
+  const [isDryRun, onlyMissing] = [invocation.flag('dryRun'), invocation.flag('missing')];
+  const unknown = onlyMissing ? await unknownVersions(client, entries, context) : undefined;
   const would: string[] = [];
   collectBuffersEarly();
   const report = await transfer(context, entries, false, async (entry, advance) => {
     const { name, version, etag, attributes } = entry;
     const stored = await client.call('objects.stat', { name }, options);
-    if (invocation.flag('missing') && stored !== null && stored.copies > 0 && stored.version >= version) return undefined;
-    if (invocation.flag('missing') && stored !== null && stored.version > version)
-      throw new Fault(errors['RN-OBJECT-008'], 'it has a newer version on nodes that are offline; start them, or restore it by name without --missing');
+    // The order of version ids depends on clocks, so it decides only if the store has no record of the backup's version.
+    if (onlyMissing && stored !== null && (unknown?.has(version) === false || stored.version >= version)) {
+      if (stored.copies > 0) return undefined;
+      if (stored.version !== version)
+        throw new Fault(errors['RN-OBJECT-008'], 'it has a newer version on nodes that are offline; start them, or restore it by name without --missing');
+    }
     if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
       throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
     const hasAttributes = async (object: ObjectInfo): Promise<boolean> =>
       attributes === undefined || isDeepStrictEqual((await attributesOf(client, [object], context)).get(object.version), attributes);
-    const isCurrent = stored !== null && isStored(entry, stored) && (await hasAttributes(stored));
+    // An object without a reachable copy is restored although the index lists it.
+    const isCurrent = stored !== null && stored.copies > 0 && isCopyOf(entry, stored) && (await hasAttributes(stored));
     if (isCurrent || isDryRun) {
       for await (const piece of folder.read(entry)) advance(piece.length);
       if (!isCurrent) would.push(`restore ${name}`);
@@ -60,7 +66,7 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
       { ...options, body: counting(folder.read(entry), advance) },
     );
   });
-  const verified = [...report.done.map(({ name }) => name), ...(invocation.flag('missing') ? [] : report.unchanged)];
+  const verified = [...report.done.map(({ name }) => name), ...(onlyMissing ? [] : report.unchanged)];
   report.failed.push(...skipped.map((number) => ({ name: `generation ${number}`, error: `damaged; generation ${generation.number} was used instead` })));
   const buckets = await restoreBuckets(client, listedBuckets, isDryRun, context);
   report.failed.push(...buckets.failed);
@@ -72,19 +78,13 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   would.push(...volumes.restored.map((name) => `restore volume ${name}`));
   if (isDryRun) {
     sayWould(context, ...would, ...report.failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
-    if (would.length + report.failed.length === 0) output.note('Nothing to restore: the backup is intact, and the store has all of its objects.');
+    const checked = onlyMissing
+      ? 'no object is missing. The backup was not read; leave out --missing to verify it'
+      : `${only === '' ? `generation ${generation.number}` : `"${only}" in the backup`} is intact, and the store has all of its objects`;
+    if (would.length + report.failed.length === 0) output.note(printable(`Nothing to restore: ${checked}.`));
     return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
   }
   for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
   for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));
   return finish(context, report, 'restored');
-}
-
-/** An object without a reachable copy is restored although the index lists it. */
-function isStored({ etag, version, metadata }: Entry, stored: ObjectInfo): boolean {
-  if (stored.copies === 0) return false;
-  return (
-    (stored.etag === etag || stored.metadata['restored-from'] === version) &&
-    Object.entries(metadata).every(([key, value]) => key === 'restored-from' || stored.metadata[key] === value)
-  );
 }

@@ -2,18 +2,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
-import { batchesOf } from '#agent/features/objects/engine/concurrency.ts';
 import { latestUnder, objectsUnder } from '#agent/features/objects/names.ts';
-import { type Advance, counting, patient, transfer, type TransferReport } from '#agent/features/objects/transfer.ts';
+import { type Advance, counting, transfer, type TransferReport } from '#agent/features/objects/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { BackupFolder } from './backup-folder.ts';
-import { VERSIONS_PER_CALL } from './contract.ts';
 import { diskFault } from './disk.ts';
 import { displaced, dueForVerification, type Entry, entryList, type Generation, hasSameVersions, plan, resolve, totalBytes } from './generations.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { attributesOf, bucketsOf } from './s3-state.ts';
+import { unknownVersions } from './unknown-versions.ts';
 
 export interface RunOptions {
   /** Default: as in the last run. */
@@ -115,27 +114,22 @@ export class BackupRun {
     const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
     const planned = { ...plan(earlier, listed, carried), buckets };
     const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
+    // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
+    const time = objects.reduce((latest, { version, storedAt }) => (present.has(version) ? latest : Math.max(latest, storedAt)), Date.now());
     const next =
       newest !== undefined && hasSameVersions(newest.entries, planned.entries) && isDeepStrictEqual(newest.buckets ?? [], buckets)
         ? { ...newest, keep }
-        : { number: await this.#folder.nextNumber(), time: Date.now(), keep, isFinished: false, ...planned };
+        : { number: await this.#folder.nextNumber(), time, keep, isFinished: false, ...planned };
     return { inventory, present, objects, carried, next };
   }
 
   /** An entry leaves the backup only if the store has a record of that version, or of its purge. */
   async #unknownToStore(entries: readonly Entry[]): Promise<Entry[]> {
-    const unknown = new Set<string>();
-    try {
-      for (const batch of batchesOf(entries, VERSIONS_PER_CALL))
-        for (const version of await this.#client.call('backups.unknown-versions', { versions: batch.map((entry) => entry.version) }, patient(this.#context)))
-          unknown.add(version);
-    } catch (error) {
-      if (!isFault(error, 'RN-AGENT-008')) throw error;
-      // An older agent can only show deletions.
-      const deleted = new Set((await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) => (isDeleted ? [name] : [])));
-      return entries.filter(({ name }) => !deleted.has(name));
-    }
-    return entries.filter(({ version }) => unknown.has(version));
+    const unknown = await unknownVersions(this.#client, entries, this.#context);
+    if (unknown !== undefined) return entries.filter(({ version }) => unknown.has(version));
+    // An older agent can only show deletions.
+    const deleted = new Set((await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) => (isDeleted ? [name] : [])));
+    return entries.filter(({ name }) => !deleted.has(name));
   }
 
   /** Takes damaged versions out of `present`, and returns the bytes read. */

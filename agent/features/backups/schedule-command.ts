@@ -51,7 +51,7 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     output.line(printable(`scheduled a backup ${what}`));
     output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
   }
-  const result = await nextResult(client, path, before, context.signal);
+  const result = await nextResult(client, { host: node, path }, before, context.signal);
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   const problem = result && problemOf(result, Date.now());
   if (problem !== undefined) {
@@ -67,12 +67,20 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   return undefined;
 }
 
-async function nextResult(client: AgentClient, path: string, before: readonly Destination[], signal: AbortSignal): Promise<Destination | undefined> {
+async function nextResult(
+  client: AgentClient,
+  place: Pick<Destination, 'host' | 'path'>,
+  before: readonly Destination[],
+  signal: AbortSignal,
+): Promise<Destination | undefined> {
   const runOf = ({ host, lastGood, lastFailure }: Destination): string => `${host} ${lastGood?.at} ${lastFailure?.at}`;
   const known = new Set(before.map(runOf));
   for (const deadline = performance.now() + FOLLOW_MS; performance.now() < deadline && !signal.aborted; await sleep(POLL_MS)) {
     const backups = await client.call('backups.list', {}, { signal });
-    const found = backups.find((each) => each.path === path && (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)));
+    // Several nodes may use the same path. A node that was not given by its name matches any of them.
+    const atPath = backups.filter(({ path }) => path === place.path);
+    const named = atPath.filter(({ host }) => host === place.host);
+    const found = (named.length > 0 ? named : atPath).find((each) => (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)));
     if (found !== undefined) return found;
   }
   return undefined;

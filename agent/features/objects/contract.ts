@@ -31,6 +31,7 @@ export const objectInfo = z.strictObject({
   copies: count.describe('reachable copies of its least replicated part'),
   copiesWanted: count,
   author: z.string().optional().describe('who asked for the write, as the node that accepted it states'),
+  previousAt: z.number().optional().describe('when the version that this one replaced was stored; absent in the first version of a name'),
 });
 export type ObjectInfo = z.infer<typeof objectInfo>;
 

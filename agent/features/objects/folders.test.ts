@@ -170,6 +170,23 @@ test('a folder is restored as of a time, to a local folder and in place', async 
   expect(readFileSync(path('now/changed'), 'utf8')).toBe('one\n');
 });
 
+test('a name without a version from that time is reported and not deleted', async () => {
+  sh('mkdir aged; echo one > aged/freed; echo two > aged/same');
+  await store('put', path('aged'));
+  await sleep(5);
+  const then = new Date().toISOString();
+  await sleep(5);
+  sh('echo later > aged/freed; echo added > aged/added');
+  await store('put', path('aged'));
+  await store('prune', '--old-versions', 'aged');
+  await expect.poll(async () => (await json('versions', 'aged/freed')).objects, { timeout: 20_000 }).toHaveLength(1);
+  const got = await store('get', 'aged', path('aged-then'), '--as-of', then);
+  expect(got).toMatchObject({ code: 2, err: expect.stringContaining('aged/freed: its earlier versions have expired') });
+  expect((await store('restore', 'aged', '--as-of', then, '--mirror', '--dry-run')).out).not.toContain('delete aged/freed');
+  expect(await json('restore', 'aged', '--as-of', then, '--mirror')).toMatchObject({ removed: ['aged/added'], failed: [{ name: 'aged/freed' }] });
+  expect(await names('aged')).toContain('aged/freed');
+});
+
 test('a local file that was edited without a change of its date is kept', async () => {
   sh('mkdir tagged; echo photo > tagged/a.jpg; touch -d 2020-01-01 tagged/a.jpg');
   await store('put', path('tagged'));

@@ -52,7 +52,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const [name = '', typed] = invocation.arguments;
   const client = clientFor(invocation);
-  const { object, objects } = await select(client, name, invocation, context);
+  const { object, objects, unknown = [] } = await select(client, name, invocation, context);
   collectBuffersEarly();
   if (typed === '-') {
     if (object === undefined || output.json)
@@ -96,8 +96,9 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
           if (!session.isDryRun) await makeFolder(dirname(target), undefined);
           return write(session, object, target, await stateOf(session, target, object), advance);
         });
-  if (session.isDryRun) return sayWould(context, ...session.would, ...report.failed.map((each) => `fail to download ${each.name}: ${each.error}`));
-  return finish(context, { ...report, ...(session.kept.length > 0 && { kept: session.kept }) }, 'downloaded', ` to ${target}`);
+  const failed = report.failed.concat(unknown);
+  if (session.isDryRun) return sayWould(context, ...session.would, ...failed.map((each) => `fail to download ${each.name}: ${each.error}`));
+  return finish(context, { ...report, failed, ...(session.kept.length > 0 && { kept: session.kept }) }, 'downloaded', ` to ${target}`);
 }
 
 /** One object, or else the content of the folder. */
@@ -106,11 +107,11 @@ async function select(
   name: string,
   invocation: Invocation,
   context: VerbContext,
-): Promise<{ readonly object?: ObjectInfo; readonly objects: readonly ObjectInfo[] }> {
+): Promise<{ readonly object?: ObjectInfo; readonly objects: readonly ObjectInfo[]; readonly unknown?: TransferReport['failed'] }> {
   const [version, asOf] = [invocation.text('versionId'), invocation.number('asOf')];
   if (asOf !== undefined) {
-    const { objects, isFolder } = await stateAt(client, name, asOf, context);
-    return isFolder || objects[0] === undefined ? { objects } : { object: objects[0], objects };
+    const { objects, isFolder, unknown } = await stateAt(client, name, asOf, context);
+    return isFolder || objects[0] === undefined ? { objects, unknown } : { object: objects[0], objects };
   }
   const object = name.endsWith('/') ? null : await client.call('objects.stat', { name, version }, patient(context));
   const objects = object === null && version === undefined ? await Array.fromAsync(objectsUnder(client, asFolder(name), context.signal)) : [];

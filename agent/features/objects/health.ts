@@ -74,15 +74,19 @@ export function statusOf(node: Unlocked): BasicStatus {
 
 export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus, now: number): Problem[] {
   const problems = nodes.flatMap((node) => diskProblems(node, now));
-  const next = 'See `robonet store status`.';
   if (unavailable > 0)
-    problems.push({ code: 'OBJECT_REDUNDANCY', severity: 'critical', text: `${counted(unavailable, 'stored version')} cannot be read`, next });
+    problems.push({
+      code: 'OBJECT_REDUNDANCY',
+      severity: 'critical',
+      text: `${counted(unavailable, 'stored version')} cannot be read`,
+      next: 'Start the nodes that `robonet store status` shows as offline. If the data is lost, run `robonet store restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.',
+    });
   else if (degraded > 0)
     problems.push({
       code: 'OBJECT_REDUNDANCY',
       severity: 'warning',
       text: `fewer than ${copiesWanted} copies of ${counted(degraded, 'stored version')}`,
-      next,
+      next: 'See `robonet store status`.',
     });
   const keyHolders = nodes.filter(({ hasKey }) => hasKey);
   if (objects > 0 && nodes.length > 1 && keyHolders.length === 1 && nodes.every(({ state }) => state !== 'offline'))
@@ -142,7 +146,7 @@ function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: 
       subject: name,
       severity: 'warning',
       text: `${counted(damaged, 'damaged copy', 'damaged copies')} found on ${name} in ${disk}`,
-      next: 'Run `robonet store scrub`. If the number grows, replace the disk.',
+      next: 'Run `robonet store scrub`. If the number grows, replace the disk. This clears 7 days after the last damage.',
     });
   return problems;
 }

@@ -316,7 +316,9 @@ export class ObjectStore {
   }
 }
 
-function infoOf({ name, id, size, etag, time, writerName, metadata, deleted, conflictOf, author }: Summary, copies: number, copiesWanted: number): ObjectInfo {
+function infoOf(summary: Summary, copies: number, copiesWanted: number): ObjectInfo {
+  const { name, id, size, etag, time, writerName, metadata, deleted, conflictOf, author } = summary;
+  const replaced = Object.values(summary.replaces);
   return {
     name,
     version: id,
@@ -330,5 +332,6 @@ function infoOf({ name, id, size, etag, time, writerName, metadata, deleted, con
     copies,
     copiesWanted,
     ...(author !== undefined && { author }),
+    ...(replaced.length > 0 && { previousAt: Math.max(...replaced) }),
   };
 }
