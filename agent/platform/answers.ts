@@ -1,5 +1,5 @@
 /** Wording that the answers of several vocabularies share. */
-import type { TimeRange } from './vocabulary.ts';
+import type { Answer, TimeRange } from './vocabulary.ts';
 
 export function counted(count: number, noun: string): string {
   return `${String(count)} ${noun}${count === 1 ? '' : 's'}`;
@@ -30,6 +30,16 @@ export function isWithin(at: number, range: TimeRange | undefined): boolean {
 /** The range with a space before it, or nothing. */
 export function rangeWords(range: TimeRange | undefined): string {
   return range === undefined ? '' : ` ${range.text}`;
+}
+
+/** Puts sentences before an answer's own. */
+export function withLead(answer: Answer, ...sentences: readonly string[]): Answer {
+  return { ...answer, text: [...sentences, answer.text].filter(Boolean).join(' ') };
+}
+
+/** The sentence for a history whose oldest entry is from `oldestAt`, if entries of the period may have been dropped. */
+export function droppedBefore(what: string, oldestAt: number, range: TimeRange | undefined): readonly string[] {
+  return (range?.from ?? -Infinity) < oldestAt ? [`${what} before ${momentWords(oldestAt)} are no longer kept, so that time is unknown.`] : [];
 }
 
 /** A further sentence for nodes that did not answer, or nothing. */

@@ -76,6 +76,12 @@ export interface TimeRange {
   readonly text: string;
 }
 
+/** What a question about the past covers: all nodes, unless it names some. */
+export interface Period {
+  readonly range: TimeRange;
+  readonly nodes?: readonly string[] | undefined;
+}
+
 export interface FrameSlot {
   /**
    * `word` is one word or a quotation, `text` the rest of the sentence, and `moment` a past time ("two hours ago").
@@ -113,6 +119,17 @@ export interface AnswerContext {
   readonly api: ApiCaller;
   readonly self: string;
   readonly members: readonly string[];
+  readonly now: number;
+  /** The `failures` of all features that are in use. */
+  failures(period: Period): Promise<readonly string[]>;
+}
+
+/** An input's `by` with this value gets the name of the person when the call is made. The plan is thus the same for everybody. */
+export const ASKER = 'a sentence';
+
+export interface FrameContext extends AnswerContext {
+  /** Set if the sentence is in a past tense: the period that it is taken to mean, unless a slot gives one. */
+  readonly past: TimeRange | undefined;
 }
 
 interface FrameWords {
@@ -126,6 +143,8 @@ interface FrameWords {
   readonly also?: string;
   /** Wins over a query of the machines with the same words: always, or if the mesh has such names. */
   readonly precedes?: true | NameType;
+  /** The answer covers the past. Without this or a time range, an answer to a question in a past tense says that the past is unknown. */
+  readonly coversPast?: true;
 }
 
 /** The words for one use of an API method. A method that is not read-only has `verbs`, one of which must begin the sentence ("roll web back" has the verb "roll back"); it is confirmed. */
@@ -136,8 +155,10 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
   answer(
     output: Method extends StreamingMethod ? readonly OutputOf<Api[Method]>[] : OutputOf<Api[Method]>,
     slots: FrameValues<Slots>,
-    context: AnswerContext,
+    context: FrameContext,
   ): Answer | Promise<Answer>;
+  /** A fault of the method that answers the question. */
+  readonly ifFault?: { readonly code: string; answer(slots: FrameValues<Slots>): Answer };
 } & NoInfer<
     (Api[Method] extends { risk: 'read' } ? { readonly verbs?: never } : { readonly verbs: string }) &
       (Method extends StreamingMethod ? { readonly isStream: true } : { readonly isStream?: never })
@@ -152,7 +173,8 @@ export interface AnyFrame extends FrameWords {
   command?(slots: Readonly<Record<string, unknown>>): readonly string[];
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
-  answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer>;
+  answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: FrameContext): Answer | Promise<Answer>;
+  readonly ifFault?: { readonly code: string; answer(slots: Readonly<Record<string, unknown>>): Answer };
 }
 
 /** Checks a frame against its method's contract. */
@@ -236,4 +258,6 @@ export interface Vocabulary {
   readonly topic?: string;
   readonly frames?: readonly AnyFrame[];
   readonly intents?: readonly AnyIntent[];
+  /** Sentences for "did anything fail?", about failures that may have left no event in the timeline. */
+  failures?(period: Period, api: ApiCaller): Promise<readonly string[]>;
 }

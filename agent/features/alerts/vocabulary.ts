@@ -1,8 +1,19 @@
 /** Sentences about alerts. */
-import { listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { droppedBefore, listing, listOf, momentWords, rangeWords, withLead } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, type AnyFrame, commandFrame, frame, type NameType, restatedFrame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  type Answer,
+  type AnyFrame,
+  commandFrame,
+  frame,
+  type FrameContext,
+  type NameType,
+  restatedFrame,
+  type TimeRange,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
+import { ALERT_LIMITS } from './limits.ts';
 
 const ALERT: NameType = {
   nouns: 'alert, alarm',
@@ -32,10 +43,20 @@ function alertsAnswer(
         (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
     );
   const none = `No ${rule === undefined ? '' : `${rule} `}alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
-  return {
-    text: alerts.length === 0 ? none : `${alerts.map(({ summary }) => summary).join('. ')}.`,
-    rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
-  };
+  const isFull = range !== undefined && all.length >= ALERT_LIMITS.historyMax;
+  return withLead(
+    {
+      text: alerts.length === 0 ? none : `${alerts.map(({ summary, state }) => (state === 'resolved' ? `${summary} (resolved)` : summary)).join('. ')}.`,
+      rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
+    },
+    ...(isFull ? droppedBefore('Alerts', Math.min(...all.filter(({ endedAt }) => endedAt !== null).map(({ startedAt }) => startedAt)), range) : []),
+  );
+}
+
+/** "Did any alert fire?" also asks for the resolved ones. */
+async function alertsInTense(list: OutputOf<Api['alerts.list']>, asked: Parameters<typeof alertsAnswer>[1], { api, past }: FrameContext): Promise<Answer> {
+  if (asked.range !== undefined || past === undefined) return alertsAnswer(list, asked);
+  return alertsAnswer(await api.call('alerts.list', { all: true }), { ...asked, range: past });
 }
 
 const unsilence = (words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string }): AnyFrame =>
@@ -69,7 +90,7 @@ export const vocabulary: Vocabulary = {
       also: ABOUT_ALERTS,
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: ({ range }) => (range === undefined ? {} : { all: true }),
-      answer: alertsAnswer,
+      answer: alertsInTense,
     }),
     frame({
       method: 'alerts.list',
@@ -104,7 +125,8 @@ export const vocabulary: Vocabulary = {
       also: `${ALERTS}, open, cause, fire`,
       slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' } },
       input: () => ({}),
-      answer: (list, slots) => alertsAnswer(list, { ...slots, range: undefined }),
+      coversPast: true,
+      answer: (list, slots, context) => alertsInTense(list, { ...slots, range: undefined }, context),
     }),
     frame({
       method: 'alerts.list',

@@ -30,6 +30,11 @@ export async function currentAdmin(client: AgentClient, { output, env }: VerbCon
   }
 }
 
+/** The name that a change is recorded under. */
+export async function nameOfCaller(client: AgentClient, context: VerbContext): Promise<string> {
+  return (await currentAdmin(client, context))?.name ?? (context.env['SUDO_USER'] || context.env['USER'] || 'a local user');
+}
+
 /** The running agent lacks the method, or the mesh is still at version 1. */
 export function predatesOperators(error: unknown): boolean {
   return isFault(error, 'RN-AGENT-008') || isFault(error, 'RN-MESH-110');

@@ -49,8 +49,10 @@ function overview(all: readonly ServiceView[], { node }: { readonly node: string
   };
 }
 
-function containersAnswer([found]: readonly ServiceView[], { app }: { readonly app: string }): Answer {
-  const rows = (found?.replicas ?? []).flatMap(({ node, containers = [] }) => containers.map(({ name, state }) => ({ container: name, node, state })));
+function containersAnswer([found]: readonly ServiceView[], asked: { readonly app: string; readonly container: string | undefined }): Answer {
+  const { app } = asked;
+  const all = (found?.replicas ?? []).flatMap(({ node, containers = [] }) => containers.map(({ name, state }) => ({ container: name, node, state })));
+  const rows = all.filter(({ container }) => container === (asked.container ?? container));
   const states = listOf(rows.map(({ container, node, state }) => `${container} is ${state} on ${node}`));
   return { text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`, rows };
 }

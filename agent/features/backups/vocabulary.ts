@@ -1,5 +1,5 @@
 /** Sentences about backups of the object store. */
-import { momentWords } from '#agent/platform/answers.ts';
+import { isWithin, momentWords, withLead } from '#agent/platform/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import {
   ABOUT_STATE,
@@ -12,6 +12,7 @@ import {
   optionWords,
   type Restatement,
   restatedFrame,
+  type TimeRange,
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -38,7 +39,7 @@ async function workflowSentences(api: ApiCaller): Promise<readonly string[]> {
   );
 }
 
-async function overview(backups: readonly Destination[], _: unknown, { api }: AnswerContext): Promise<Answer> {
+async function overview(backups: readonly Destination[], { api }: AnswerContext): Promise<Answer> {
   const sentences = backups.map(({ host, path, schedule, lastGood, lastFailure }) => {
     const good = lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)}`;
     const failure = lastFailure === null ? '' : `; its last run failed: ${lastFailure.cause}`;
@@ -62,6 +63,20 @@ async function overview(backups: readonly Destination[], _: unknown, { api }: An
       size: lastGood === null ? null : formatBytes(lastGood.bytes),
     })),
   };
+}
+
+/** Only the latest success and a failure after it are kept. */
+function scopeOf(
+  backups: readonly Destination[],
+  { node, range }: { readonly node: string | undefined; readonly range: TimeRange | undefined },
+): readonly string[] {
+  const isLater = (at: number | undefined): boolean => range !== undefined && at !== undefined && at > range.from && !isWithin(at, range);
+  return [
+    ...(node === undefined || backups.some(({ host }) => host === node) ? [] : [`${node} holds no known backup.`]),
+    ...(backups.some(({ lastGood, lastFailure }) => isLater(lastGood?.at) || isLater(lastFailure?.at))
+      ? [`Only the latest runs are kept, so the result ${range?.text ?? ''} may be unknown.`]
+      : []),
+  ];
 }
 
 function destinationOf({ backup }: { readonly backup: string }): { node: string; path: string } {
@@ -105,7 +120,7 @@ export const vocabulary: Vocabulary = {
         regularly, regular, stored, where, many, who, since, ago, long, age, result, take, doing, made it, safe`,
       slots: { range: { type: 'range' }, node },
       input: () => ({}),
-      answer: overview,
+      answer: async (backups, asked, context) => withLead(await overview(backups, context), ...scopeOf(backups, asked)),
     }),
     frame({
       method: 'backups.run',
@@ -167,4 +182,10 @@ export const vocabulary: Vocabulary = {
       command: backUp,
     }),
   ],
+  failures: async ({ range, nodes }, api) =>
+    (await api.call('backups.list', {})).flatMap(({ host, path, lastFailure }) =>
+      lastFailure !== null && (nodes?.includes(host) ?? true) && isWithin(lastFailure.at, range)
+        ? [`The backup in ${path} on ${host} failed: ${lastFailure.cause}.`]
+        : [],
+    ),
 };

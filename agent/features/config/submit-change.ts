@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
-import { currentAdmin } from '#agent/features/approvals/signing.ts';
+import { nameOfCaller } from '#agent/features/approvals/signing.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -24,11 +24,11 @@ export type Wanted = Omit<ChangeInput, 'by'>;
 type Result = Delivery & { readonly change: ChangeView | null };
 
 async function propose(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<{ change: ChangeView | null; request: string | null }> {
-  const { env, signal } = context;
+  const { signal } = context;
   const client = clientFor(invocation);
   const stages = { canary: invocation.text('canary'), check: invocation.text('check'), soakMs: invocation.number('soak') };
   const staged = invocation.flag('staged') || Object.values(stages).some((value) => value !== undefined) ? stages : undefined;
-  const by = (await currentAdmin(client, context))?.name ?? (env['SUDO_USER'] || env['USER'] || 'a local user');
+  const by = await nameOfCaller(client, context);
   return client.call('config.change', { ...wanted, staged, by, reason: invocation.text('reason') }, { signal, timeoutMs: TIMEOUT_MS });
 }
 

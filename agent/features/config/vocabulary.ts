@@ -1,7 +1,17 @@
 /** Sentences about settings. */
 import { isWithin, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, type AnyFrame, commandFrame, frame, LATEST_WORDS, type NameType, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  type Answer,
+  type AnyFrame,
+  ASKER,
+  commandFrame,
+  frame,
+  LATEST_WORDS,
+  type NameType,
+  type TimeRange,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import type { ChangeView } from './contract.ts';
 
 /** Listed here, because the catalogue of settings loads the contract of every feature. `vocabulary.test.ts` of the language feature compares the two. */
@@ -30,9 +40,11 @@ const ALIASES: Readonly<Record<string, readonly string[]>> = {
   'forge.daily_tokens': ['token limit', 'daily token limit'],
   'voice.quietHours': ['quiet hours'],
 };
+/** The parser keeps its index as long as it gets the same list. */
+const SETTING_NAMES = [...KEYS.split(/\s+/), ...PLAIN_KEYS.split(' ').map((plain) => `${plain} setting`)];
 const SETTING: NameType = {
   nouns: 'setting, option, config, configuration, value, parameter, config key, config option, config value',
-  list: () => Promise.resolve([...KEYS.split(/\s+/), ...PLAIN_KEYS.split(' ').map((plain) => `${plain} setting`)]),
+  list: () => Promise.resolve(SETTING_NAMES),
   aliases: (key) => [...(ALIASES[key] ?? []), key.replace(/^objects/, 'store'), key.split(' ').toReversed().join(' ')],
   unlisted: /^[a-z]+(_[a-z]+)+$|^(labels|folders|skills)\.[\w-]+$/,
   takesPrecedence: true,
@@ -54,7 +66,7 @@ const EVERYWHERE =
   'all nodes, every node, everywhere, mesh, whole mesh, mesh-wide, all machines, every machine, cluster, whole cluster, cluster-wide, across, globally, everything, all';
 const CHANGES = 'history, change, modified, edited, touched, altered, tweaked, messed with, updated, changelog, revision';
 const WHEN = `${LATEST_WORDS}, log, made, past, previous, version`;
-const by = 'a sentence';
+const by = ASKER;
 
 const keyOf = (name: string): string => name.replace(/ setting$/, '');
 const shown = (value: unknown): string => (value === null ? 'not set' : typeof value === 'string' ? value : JSON.stringify(value));
@@ -70,21 +82,21 @@ function valueAnswer({ nodes, unreachable }: OutputOf<Api['config.get']>, key: s
 
 function historyAnswer(changes: readonly ChangeView[], { key, range }: { readonly key?: string; readonly range: TimeRange | undefined }): Answer {
   const rows = changes
-    .filter(({ at, edits }) => isWithin(at, range) && (key === undefined || edits.some((edit) => edit.key === keyOf(key))))
+    .filter(({ at, edits }) => isWithin(at, range) && (key === undefined || edits.some((edit) => `${edit.key}.`.startsWith(`${keyOf(key)}.`))))
     .map(({ version, at, by, state, edits }) => ({
       version,
       time: momentWords(at),
       by,
       state,
       change: listOf(
-        edits.map((edit) => `${edit.key} to ${shown(edit.to)}`),
+        edits.map((edit) => `${edit.key} to ${shown(edit.to)}${edit.layer === 'mesh' ? '' : ` for ${edit.layer}`}`),
         3,
       ),
     }));
   const [last] = rows;
   const text =
     last === undefined
-      ? `No change of ${key ?? 'a setting'} is recorded${rangeWords(range)}.`
+      ? `No change of ${key ?? 'a setting'} is recorded${rangeWords(range)}; edits of a node's config.yaml are not recorded.`
       : `The latest change${rangeWords(range)} was by ${last.by} on ${last.time}: ${last.change} (${last.state}).`;
   return { text, rows: rows.slice(0, 20) };
 }

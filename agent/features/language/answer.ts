@@ -9,6 +9,7 @@ import { cell } from '#agent/features/queries/values.ts';
 import type { ListedProblem } from '#agent/features/status/health/verdict.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
 import { describeNodes } from './describe.ts';
+import { ONLY_PRESENT } from './tense.ts';
 import { filterWords, measureWords, predicateOf, valueWords } from './wording.ts';
 
 type Answers = Conclusion['answered'][number]['answers'];
@@ -18,14 +19,15 @@ export interface Details {
   readonly answers: Answers;
 }
 
-export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, problems: readonly ListedProblem[] = []): string {
+export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, problems: readonly ListedProblem[] = [], isAboutPast = false): string {
+  if (isAboutPast) return `${ONLY_PRESENT} ${answerOf(stage, conclusion, verbs, problems)}`;
   const names = [...new Set(conclusion.answered.flatMap(({ answers }) => answers.map(({ name }) => name)))];
   const offline = conclusion.silent.filter(({ why }) => why === 'offline').map(({ name }) => name);
   const mute = [...conclusion.silent, ...conclusion.failed].map(({ name }) => name).filter((name) => !offline.includes(name));
   const clauses = [
     ...(names.length === 0 ? [] : mainClauses(stage, conclusion, names, verbs)),
     ...unknownClauses(stage, conclusion, verbs),
-    ...meshClauses(stage, problems),
+    ...meshClauses(stage, problems, names),
     ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`]),
     ...(mute.length === 0 ? [] : [`${listOf(mute)} did not answer`]),
   ];
@@ -34,11 +36,16 @@ export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, pro
   return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
 }
 
-/** A question about the health of all nodes is also answered with the problems that are on no node. */
-function meshClauses(stage: Graph, problems: readonly ListedProblem[]): readonly string[] {
-  const texts = problems.filter(({ nodes, severity }) => nodes.length === 0 && severity !== 'notice').map(({ text }) => text);
-  if (texts.length === 0 || stepOf(stage, 'scatter')?.questions.includes('health') !== true || (stepOf(stage, 'query')?.on.length ?? 0) > 0) return [];
-  return [`the mesh has ${counted(texts.length, 'problem')}: ${listOf(texts, 3)}`];
+/** The problems that the queries do not report. "Is anything down?" and "is anything failing?" also mean apps, workflows and backups. */
+function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered: readonly string[]): readonly string[] {
+  const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
+  const asksForFailures = conditionsOf(stage).some(({ question, match = {} }) => question === 'services' && match['service'] === undefined);
+  const isNarrow = asksForFailures || stepOf(stage, 'synthesize')?.as === 'presence';
+  if (!isNarrow && stepOf(stage, 'scatter')?.questions.includes('health') !== true) return [];
+  const texts = problems
+    .filter(({ nodes, severity }) => severity !== 'notice' && (nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node))))
+    .map(({ text }) => text);
+  return texts.length === 0 ? [] : [`the mesh has ${counted(texts.length, 'problem')}: ${listOf(texts, 3)}`];
 }
 
 /** The missing values, after the alternatives of an "or" that can be ruled out without them. */

@@ -46,8 +46,22 @@ export function applyCorrection({ earlier, fix, isFollowUp }: Correction, parse:
   const isAlike = ({ graph }: PlanReading): boolean => before.kind === 'graph' && kindOf(graph) === kindOf(before.graph);
   const hasSameSize = ({ graph }: PlanReading): boolean => before.kind === 'graph' && sizeOf(graph) === sizeOf(before.graph);
   const whole = fix.includes(' ') ? plansOf([fix]).filter((plan) => wasOrder || isAlike(plan)) : [];
+  const { frame, filled = [] } = (before.kind === 'graph' ? before.intent : undefined) ?? {};
+  const slotsOf = ({ intent }: PlanReading): readonly string[] => intent?.filled?.map(({ slot }) => slot) ?? [];
+  const keepsSlots = (plan: PlanReading): boolean => filled.every(({ slot }) => slotsOf(plan).includes(slot));
+  const inPlaceOf = (typed: string): string => ` ${words.join(' ')} `.replace(` ${typed} `, () => ` ${fix} `).trim() + end;
+  const refilled = plansOf(filled.map(({ typed }) => inPlaceOf(typed))).filter((plan) => plan.intent?.frame === frame && keepsSlots(plan));
   const tiers = [
     whole.filter(() => wasOrder),
+    // A value takes the place of the one in its slot, or narrows a question that had none.
+    refilled.filter((plan) => slotsOf(plan).length === filled.length),
+    added.filter(
+      (plan) =>
+        filled.length > 0 &&
+        slotsOf(plan).length > filled.length &&
+        keepsSlots(plan) &&
+        (slotsOf(plan).at(-1) === 'range' || (plan.intent?.frame === frame && filled.every(({ slot }) => slot === 'range'))),
+    ),
     ...levels.map((plans) => plans.filter((plan) => isAlike(plan) && hasSameSize(plan))),
     ...levels.map((plans) => plans.filter(hasSameSize)),
     whole,

@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
+import { nameOfCaller } from '#agent/features/approvals/signing.ts';
 import type { Conclusion } from '#agent/features/plans/conclusion.ts';
 import { callWords, type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
 import { conclusionDocument } from '#agent/features/plans/print-conclusion.ts';
@@ -35,10 +36,10 @@ export interface StageRun {
   readonly conclusion: Conclusion;
 }
 
-export function printAnswer({ plan, stage, mesh, conclusion }: StageRun, { output }: VerbContext): ExitCode {
+export function printAnswer({ plan, stage, mesh, conclusion }: StageRun, { output }: VerbContext, isAboutPast = false): ExitCode {
   const { verbs } = mesh.lexicon;
   const { answered, anomalies, failed, silent } = conclusion;
-  const answer = answerOf(stage, conclusion, verbs, mesh.status.problems);
+  const answer = answerOf(stage, conclusion, verbs, mesh.status.problems, isAboutPast);
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
   output.line(printable(answer));
@@ -83,9 +84,9 @@ export async function callIntent(
   if (!intent.isReadOnly) output.note(...lines.map(output.notePalette.dim));
   if (!intent.isReadOnly) await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
   if (intent.command !== undefined) return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
-  const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent);
+  const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () => nameOfCaller(client, context));
   if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
-  const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }));
+  const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }), features);
   output.document('sentence', { ...plan, answer: text, rows });
   const keys = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const table = renderTable(

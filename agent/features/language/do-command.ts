@@ -63,12 +63,13 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
   if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
     return (await import('./do-schedule.ts')).keepSchedule({ client, ...plan, steps: asSchedule(graph, Date.now()) }, invocation, context);
-  return runNow(client, plan, mesh, invocation, context);
+  return runNow(client, plan, reading.isAboutPast === true, mesh, invocation, context);
 }
 
 async function runNow(
   client: AgentClient,
   plan: { readonly sentence: string; readonly id: string; readonly steps: Graph },
+  isAboutPast: boolean,
   mesh: Mesh,
   invocation: Invocation,
   context: VerbContext,
@@ -108,7 +109,7 @@ async function runNow(
     query: async (stage) => {
       const conclusion = await conclude(stage, mesh, bound(client, { signal }));
       run = { client, plan, stage, mesh, conclusion };
-      const ended = stepOf(stage, 'act') === undefined ? printAnswer(run, context) : (await import('./do-act.ts')).reportTargets(run, context);
+      const ended = stepOf(stage, 'act') === undefined ? printAnswer(run, context, isAboutPast) : (await import('./do-act.ts')).reportTargets(run, context);
       if (exit === EXIT.ok) exit = ended;
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
     },

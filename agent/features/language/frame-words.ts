@@ -44,6 +44,8 @@ export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/
 /** The same for "fails", "failed" and "failing". */
 export function stemOf(word: string): string {
   if (word.length <= 3 || /^(news|goes|does|used|using|backed)$/.test(word)) return word;
+  // "Fill" would have the stem of "file".
+  if (/^fill(s|ed|ing)?$/.test(word)) return 'fill';
   const singular = word.replace(/ie[sd]$/, 'y').replace(/(?<![sui])s$/, '');
   if (singular.length <= 3) return singular;
   return singular

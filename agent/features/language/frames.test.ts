@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
+import { caveatsOf } from '#agent/features/logs/period.ts';
 import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
 import { pastAnswer } from '#agent/features/services/past-answer.ts';
+import { errors as workflowErrors } from '#agent/features/workflows/errors.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { blindSentences, verdictOf } from '#test/kit/blind-sentences.ts';
@@ -14,6 +16,7 @@ import { parseCommandLine } from './do-command-line.ts';
 import { faultOf, interpret } from './planner.ts';
 import { readSentence } from './read-sentence.ts';
 import { changesSomething, planId } from './reading.ts';
+import { answerFor, callByName } from './stage.ts';
 import { rangeOf } from './time-range.ts';
 
 const rows = readFileSync(join(import.meta.dirname, '../../../test/vectors/sentences/frames.txt'), 'utf8')
@@ -107,6 +110,65 @@ test('frames change no plan of the machine queries on a mesh without names', asy
   expect(changed).toEqual([]);
 });
 
+test.each([
+  ['is web ok', 'no, wiki', 'is wiki ok'],
+  ['is web ok', 'and yesterday?', 'is web ok yesterday'],
+  ['what happened last night', 'I meant yesterday', 'what happened yesterday'],
+  ['how hot was nas last night', 'what about the laptop?', 'how hot was laptop last night'],
+])('after "%s", "%s" replaces the value of its slot', async (previous, said, read) => expect((await readOnNamedMesh(said, previous)).sentence).toBe(read));
+
+describe('an answer', () => {
+  const mesh = { status: { self: { name: 'nas' } }, lexicon: namedLexicon, now: NOW };
+  const answerTo = async (sentence, outputs) => {
+    const { graph, intent } = await readOnNamedMesh(sentence);
+    const call = async (method) => {
+      if (outputs[method] instanceof Fault) throw outputs[method];
+      return outputs[method];
+    };
+    const api = { call, stream: (_, { name }) => outputs.versions.filter((one) => one.name.startsWith(name)) };
+    return (await answerFor(intent, await callByName(api, graph[0], intent), mesh, api)).text;
+  };
+
+  test.each(['did anything fail', 'has nas been ok', 'has nas been hot', 'have any services been down', 'was web up'])(
+    'to "%s" reads a history',
+    async (said) => expect(await readOnNamedMesh(said)).toMatchObject({ sentence: `${said} in the last 7 days`, timeless: expect.anything() }),
+  );
+
+  test('says that a source knows only the present, or that it ignores a value', async () => {
+    const outputs = { 'sentinel.explain': { name: 'nas', stage: 'normal' }, 'objects.retention': { keepMs: 1_000, folders: [] } };
+    expect(await answerTo('was nas quarantined', outputs)).toMatch(/^The past is unknown/);
+    expect(await answerTo('is nas quarantined', outputs)).toMatch(/^nas behaves/);
+    expect(await answerTo('how long are old versions kept in docs', outputs)).toMatch(/^This is not limited to "docs"/);
+  });
+
+  test('is given for a workflow that never ran', async () => {
+    const outputs = { 'workflows.show': new Fault(workflowErrors['RN-WORKFLOW-002'], 'no run') };
+    expect(await answerTo('did the backup workflow fail', outputs)).toBe('No run of backup is recorded.');
+  });
+
+  test('names who deleted a file, also without its folder', async () => {
+    const versions = [{ name: 'docs/old.txt', deleted: true, author: 'ada', storedAt: NOW, size: 0 }];
+    for (const name of ['docs/old.txt', 'old.txt'])
+      expect(await answerTo(`who deleted ${name}`, { versions })).toMatch(/^docs.old.txt was deleted by ada on Thu/);
+  });
+
+  test('of a change records the person', async () => {
+    const { graph, intent } = await readOnNamedMesh('set the log level to debug');
+    expect(await callByName({ call: (_, input) => input }, graph[0], intent, () => 'ada')).toMatchObject({ by: 'ada' });
+  });
+
+  test('says where the log cannot know', () => {
+    const events = (...lines) => ({ lines, truncated: false });
+    const old = { at: NOW - 200_000_000, node: 'nas', text: '' };
+    const caveats = (words, before, after, nodes) => caveatsOf({ before, within: events(), after }, { range: rangeOf(words, NOW), nodes }, [], NOW).join(' ');
+    expect(caveats('yesterday', events(old), events())).toBe('');
+    expect(caveats('yesterday', events(), events())).toMatch(/^It is unknown/);
+    expect(caveats('yesterday', events(old), events(), ['laptop'])).toMatch(/^It is unknown for laptop/);
+    expect(caveats('last 90 days', events(old))).toMatch(/^Only 30 days/);
+    expect(caveats('last night', events(old), events({ at: NOW, node: 'nas', code: 'NODE_STARTED' }))).toContain('may have been off');
+  });
+});
+
 describe('time ranges, on Thursday 5 March at 14:30', () => {
   const local = (at) => (at === undefined ? 'now' : new Date(at).toString().slice(8, 21).replace(' 2026', ''));
 
@@ -175,7 +237,7 @@ describe('an outage', () => {
     const failed = ['a', 'b'].map((node) => ({ at: NOW, node, code: 'WORKFLOW_FAILED', level: 'warning', text: 'run 1 failed' }));
     const alert = { at: NOW, node: 'a', code: 'ALERT_FIRING', level: 'notice', text: 'disk > 90' };
     const text = ask({ lines: [...failed, alert] }, 'a', { problems: [{ text: 'web is failing', nodes: [] }] }, false);
-    expect(text).toMatch(/^There is 1 problem now: web is failing\..* 2 other warnings; .*disk > 90\.$/);
+    expect(text).toMatch(/^The log has 2 warnings today: run 1 failed; disk > 90\. There is 1 problem now: web is failing\. No outage of a node/);
   });
 
   test.each(['a', 'nas'])("is one episode from the majority's view, asked on %s", (self) => {

@@ -2,6 +2,7 @@
 import { phrases } from '#agent/features/queries/declarations/question.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
 import { type Candidate, candidatesOf, type Fill, fillFrame, type Filling, type FillOptions, type Said, takesSeveral } from './fill-frame.ts';
+import { answerOfFrame } from './frame-answer.ts';
 import { type CompiledFrame, type CompiledSlot, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { rejectQuestion } from './mood.ts';
@@ -181,7 +182,9 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
       isStream: frame.isStream === true,
       command: frame.command?.(slots),
       restatement: frame.restate?.(slots),
-      answer: (output, context) => frame.answer(output, slots, context),
+      filled: fills.map(({ slot, typed }) => ({ slot: slot.name, typed })),
+      frame,
+      answer: (output, context) => answerOfFrame({ compiled, fills, slots, said }, output, context),
     },
   };
 }

@@ -15,6 +15,16 @@ interface CommandForms {
   readonly words: readonly (readonly string[])[];
 }
 
+/** One word list of the frame at `position`, which has `listCount` of them. */
+interface WordList {
+  readonly position: number;
+  readonly listCount: number;
+}
+
+type Entry = readonly [word: string, list: WordList];
+type FrameIndex = Readonly<Record<'byKey' | 'byVerb', ReadonlyMap<string, readonly Entry[]>>>;
+
+const frameIndexes = new WeakMap<readonly CompiledFrame[], FrameIndex>();
 const commandForms = new WeakMap<readonly string[], readonly CommandForms[]>();
 const commandLists = new WeakMap<readonly Feature[], readonly string[]>();
 
@@ -38,16 +48,37 @@ export function nearestCommand(said: Said, frames: readonly CompiledFrame[], nam
   for (const [type, list] of names) if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
   const keyList = [...keys].filter((key) => key.split(' ').length <= 2);
   const texts = [...new Set(grams.map(({ text }) => text))];
-  const ofFrames = frames.map(({ frame, verbs, nouns, slots }) => {
-    const lists = [...nouns, ...slots.filter(({ type }) => isNameType(type)).map(({ words }) => words)];
-    const hits = lists.filter((list) => keyList.some((key) => list.has(key))).length + (verbs.size > 0 && texts.some((text) => verbs.has(text)) ? 1 : 0);
-    return { command: frame.commands[0], score: hits - 0.8 * (lists.length + Math.sign(verbs.size) - hits) };
-  });
+  const { byKey, byVerb } = indexOf(frames);
+  const saidLists = new Set([...keyList.flatMap((key) => byKey.get(key) ?? []), ...texts.flatMap((text) => byVerb.get(text) ?? [])].map(([, list]) => list));
+  const ofFrames = [...Map.groupBy(saidLists, ({ position }) => position)]
+    .sort(([a], [b]) => a - b)
+    .map(([position, lists]) => ({ command: frames[position]?.frame.commands[0], score: lists.length - 0.8 * ((lists[0]?.listCount ?? 0) - lists.length) }));
   const ofCommands = formsOf(commands).map(({ command, words }) => {
     const hits = words.filter((forms) => forms.some((form) => keys.has(form))).length;
     return { command, score: 1.1 * hits - 1.1 * (words.length - hits) };
   });
   return [...ofFrames, ...ofCommands].filter(({ score }) => score > 0.3).sort((a, b) => b.score - a.score)[0]?.command;
+}
+
+function indexOf(frames: readonly CompiledFrame[]): FrameIndex {
+  const known = frameIndexes.get(frames);
+  if (known !== undefined) return known;
+  const entries = frames.map(({ verbs, nouns, slots }, position) => {
+    const lists = [...nouns, ...slots.filter(({ type }) => isNameType(type)).map(({ words }) => words)];
+    const entriesOf = (words: Iterable<string>): readonly Entry[] => {
+      const list = { position, listCount: lists.length + Math.sign(verbs.size) };
+      return [...words].map((word) => [word, list]);
+    };
+    return { keys: lists.flatMap((list) => entriesOf(list.keys())), verbs: entriesOf(verbs) };
+  });
+  const byWord = (kind: 'keys' | 'verbs'): FrameIndex['byKey'] =>
+    Map.groupBy(
+      entries.flatMap((one) => one[kind]),
+      ([word]) => word,
+    );
+  const index = { byKey: byWord('keys'), byVerb: byWord('verbs') };
+  frameIndexes.set(frames, index);
+  return index;
 }
 
 /** For each word of a command, the keys that stand for it. Commands that are everyday words are left out. */

@@ -1,4 +1,5 @@
 /** Reads a sentence with the words of this mesh: its members, its installed queries and its features' vocabularies. Runs in the agent and in the command. */
+import { conditionsOf, stepOf } from '#agent/features/plans/graph.ts';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
@@ -15,9 +16,10 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
 import { paraphrase } from './paraphrase.ts';
-import { analyse, type Declared, hasUnknownWord, mayHideName, readSentence } from './read-sentence.ts';
-import { changesSomething, type Reading, type Rejection } from './reading.ts';
+import { analyse, type Declared, hasUnknownWord, mayHideName, readSentence, utteranceOf } from './read-sentence.ts';
+import { changesSomething, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
+import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
 
 export interface Mesh {
   readonly status: StatusAnswer;
@@ -48,9 +50,38 @@ export async function interpret(
   api: ApiCaller,
   previous?: string,
 ): Promise<Reading> {
-  const reading = await readInAnyWording(sentence, mesh, features, api, previous);
+  const reading = await inItsTense(await readInAnyWording(sentence, mesh, features, api, previous), sentence, mesh, features, api);
   const restatement = reading.kind === 'graph' ? reading.intent?.restatement : undefined;
   return restatement === undefined ? reading : readRestated(restatement, mesh, features, api);
+}
+
+/** A question in a past tense whose source knows only the present goes to a history if one fits, and is marked otherwise. */
+async function inItsTense(
+  reading: Reading,
+  typed: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Reading> {
+  const isPlan = reading.kind === 'graph';
+  if (isPlan && (changesSomething(reading) || !isOnlyPresent(reading))) return reading;
+  const sentence = (isPlan ? reading.sentence : undefined) ?? typed;
+  if (!isAboutPast(utteranceOf(sentence, mesh.lexicon)?.words ?? [])) return reading;
+  const dated = `${sentence.replace(/[\s.?!]+$/, '')} in the ${IMPLIED_PERIOD}`;
+  const history = await readWithNames(dated, mesh, features, api, undefined);
+  const isHistory = history.kind === 'graph' && history.corrections === undefined && history.timeless !== undefined && !changesSomething(history);
+  if (isHistory) return { ...history, sentence: dated };
+  return isPlan ? { ...reading, isAboutPast: true } : reading;
+}
+
+/** The uptime, the system log and the security scan look back by themselves. */
+function isOnlyPresent({ graph, intent }: PlanReading): boolean {
+  if (intent !== undefined) return intent.frame !== undefined && !coversPast(intent.frame);
+  const questions = stepOf(graph, 'scatter')?.questions ?? [];
+  const looksBack =
+    questions.every((question) => /^(logs|load|security)$/.test(question)) &&
+    conditionsOf(graph).every(({ question, column }) => question !== 'load' || column === 'uptime');
+  return !looksBack && (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) === undefined;
 }
 
 async function readRestated(restatement: Restatement, mesh: Pick<Mesh, 'lexicon' | 'now'>, features: readonly Feature[], api: ApiCaller): Promise<Reading> {

@@ -104,7 +104,7 @@ function withChoices(rejection: Rejection, sentence: string, typos: readonly Typ
 }
 
 /** Undefined if the sentence cannot be split into words. */
-function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | undefined {
+export function utteranceOf(sentence: string, lexicon: Lexicon): Utterance | undefined {
   try {
     return removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
   } catch (error) {

@@ -1,6 +1,6 @@
 /** The possible results of parsing a sentence. */
 import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
-import type { Answer, AnswerContext, Restatement } from '#agent/platform/vocabulary.ts';
+import type { Answer, AnswerContext, AnyFrame, Restatement } from '#agent/platform/vocabulary.ts';
 
 export interface PlanReading {
   readonly kind: 'graph';
@@ -9,6 +9,8 @@ export interface PlanReading {
   readonly corrections?: readonly (readonly [typed: string, read: string])[];
   /** The sentence that was read instead, after a correction or without a remark. */
   readonly sentence?: string;
+  /** A query of the machines, which know only the present, was asked in a past tense. */
+  readonly isAboutPast?: true;
   /** What the id is made of, if the graph depends on the present time. */
   readonly timeless?: Graph;
   /** Present if a feature's frame or phrase matched. */
@@ -20,6 +22,9 @@ export interface PlanReading {
     readonly command?: readonly string[] | undefined;
     /** `interpret` replaces such a plan, so it is never run. */
     readonly restatement?: Restatement | undefined;
+    readonly frame?: AnyFrame;
+    /** The words of the sentence that fill the frame's slots. */
+    readonly filled?: readonly { readonly slot: string; readonly typed: string }[];
     answer(output: unknown, context: AnswerContext): Answer | Promise<Answer>;
   };
 }

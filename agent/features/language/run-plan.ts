@@ -34,8 +34,8 @@ export async function runPlan(run: Run): Promise<Result> {
   const api = bound(platform.as(context.principal).api, { signal: context.signal });
   const call = stepOf(graph, 'call');
   if (call !== undefined && intent !== undefined) {
-    const output = await callByName(api, call, intent);
-    const { text, rows = [] } = await answerFor(intent, output, run.mesh, api);
+    const output = await callByName(api, call, intent, () => context.principal.name);
+    const { text, rows = [] } = await answerFor(intent, output, run.mesh, api, platform.features);
     return { answer: text, rows, request: intent.isReadOnly ? null : requestIn(output) };
   }
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined) {
@@ -71,7 +71,7 @@ function runStages({ sentence, reading, mesh, platform, context }: Run, report: 
       conclusion = await conclude(stage, mesh, api);
       const isQuestion = stepOf(stage, 'act') === undefined;
       if (isQuestion || conclusion.found?.length === 0) {
-        const answer = answerOf(stage, conclusion, verbs, isQuestion ? mesh.status.problems : []);
+        const answer = answerOf(stage, conclusion, verbs, isQuestion ? mesh.status.problems : [], reading.isAboutPast);
         report({ answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'), rows: rowsOf(stage, conclusion, verbs), request: null });
       }
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);

@@ -155,3 +155,12 @@ it.each([
   const steps = asSchedule([{ kind: 'wait', day, at }], Date.parse('2026-05-01T12:00+02:00'), 'Europe/Berlin');
   expect(steps).toEqual([{ kind: 'schedule', timing: { kind: 'once', at: Date.parse(`${local}+02:00`) } }]);
 });
+
+it('answers about failures from the records of other features, and not for a time before the log', async () => {
+  const { client } = attic();
+  await client.call('workflows.apply', { definition: { name: 'nightly', steps: { read: { call: 'kv.get', with: { key: 'missing' } } } } });
+  expect((await run('did the nightly workflow fail')).answer).toBe('No run of nightly is recorded.');
+  await client.call('workflows.run', { workflow: 'nightly' });
+  await expect.poll(async () => (await run('did anything fail')).answer, { timeout: 30_000, interval: 500 }).toContain('The workflow nightly failed 1 time.');
+  expect((await run('was shed up 3 days ago')).answer).toMatch(/^It is unknown/);
+});

@@ -6,8 +6,11 @@ import type { Question } from '#agent/features/queries/declarations/question.ts'
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
-import type { Answer } from '#agent/platform/vocabulary.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { type Answer, ASKER, type Period } from '#agent/platform/vocabulary.ts';
+import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
+import { readFailures } from './failures.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import type { PlanReading } from './reading.ts';
@@ -29,12 +32,23 @@ export function bound(api: ApiCaller<ClientOptions>, fixed: ClientOptions): ApiC
 
 type Intent = NonNullable<PlanReading['intent']>;
 
-/** Calls a method that a vocabulary names. The agent validates the input. */
+/** Calls a method that a vocabulary names. The agent validates the input. A fault that the frame answers is returned. */
 export async function callByName(
   api: ApiCaller<ClientOptions>,
   { method, input }: { readonly method: string; readonly input: unknown },
-  { isStream, isReadOnly }: Intent,
+  intent: Intent,
+  nameOfAsker: () => string | Promise<string>,
 ): Promise<unknown> {
+  const namesAsker = typeof input === 'object' && input !== null && 'by' in input && input.by === ASKER;
+  try {
+    return await collect(api, method, namesAsker ? { ...input, by: await nameOfAsker() } : input, intent);
+  } catch (error) {
+    if (isFault(error) && error.code === intent.frame?.ifFault?.code) return error;
+    throw error;
+  }
+}
+
+async function collect(api: ApiCaller<ClientOptions>, method: string, input: unknown, { isStream, isReadOnly }: Intent): Promise<unknown> {
   if (isStream !== true) return (api.call as (method: string, input: unknown) => Promise<unknown>)(method, input);
   const items: unknown[] = [];
   for await (const item of (api.stream as (method: string, input: unknown) => AsyncIterable<unknown>)(method, input))
@@ -44,10 +58,17 @@ export async function callByName(
   return items;
 }
 
-export async function answerFor(intent: Intent, output: unknown, { status, lexicon }: Mesh, api: ApiCaller): Promise<Answer> {
-  const answer = await intent.answer(output, { api, self: status.self.name, members: lexicon.names });
+export async function answerFor(
+  intent: Intent,
+  output: unknown,
+  { status, lexicon, now }: Mesh & { readonly now: number },
+  api: ApiCaller,
+  features: readonly Feature[],
+): Promise<Answer> {
+  const failures = (period: Period): Promise<readonly string[]> => readFailures(period, features, api);
+  const answer = await intent.answer(output, { api, self: status.self.name, members: lexicon.names, now, failures });
   const isCut = intent.isStream === true && Array.isArray(output) && output.length > LIMITS.streamItemsMax;
-  return isCut ? { ...answer, text: `${answer.text} Only the first part was read.` } : answer;
+  return isCut ? { ...answer, text: `Only the first part was read, so this is incomplete. ${answer.text}` } : answer;
 }
 
 /** The id of the high-risk request that a method has made, if any. */

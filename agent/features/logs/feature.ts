@@ -4,8 +4,8 @@ import { commands } from './commands.ts';
 
 export const logs: Feature = {
   name: 'logs',
-  requires: [],
-  exports: ['limits.ts', 'timeline-answer.ts'],
+  requires: ['config', 'status'],
+  exports: ['limits.ts', 'period.ts', 'timeline-answer.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -8,10 +8,11 @@ import { mergeShared } from './lines.ts';
 
 const ROWS_MAX = 50;
 const EPISODES_MAX = 4;
+const CHANGE = /^CONFIG_APPLIED$|^(SERVICE|WORKFLOW|VOLUME|NAME|KV|OBJECT|PLUGIN|ALERT_RULES)_(CHANGED|SAVED|REMOVED|DELETED|PURGED|MOVED)$/;
 /** Nodes notice the same change at different times. */
 const NOTICE_MS = 5_000;
 /** The others may see a node again this long before or after it logs its start. */
-const START_MS = 60_000;
+export const START_MS = 60_000;
 
 interface Outage {
   readonly node: string;
@@ -33,8 +34,11 @@ interface Background {
   /** The events before the period. */
   readonly earlier: readonly Line[];
   readonly members: readonly { readonly name: string; readonly isOnline: boolean }[];
-  /** Those of now, or undefined if the period has ended. */
-  readonly problems: readonly { readonly text: string; readonly nodes: readonly string[] }[] | undefined;
+  /** Those of now. */
+  readonly problems: readonly { readonly text: string; readonly nodes: readonly string[] }[];
+  readonly isOver?: boolean;
+  /** Sentences from other records than the log. */
+  readonly failures?: readonly string[];
 }
 
 const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
@@ -70,35 +74,49 @@ export function episodeWords({ node, from, to, wasStopped }: Outage): string {
 export function timelineAnswer(
   { lines: all, truncated, unreachable }: { readonly lines: readonly Line[]; readonly truncated: boolean; readonly unreachable: readonly string[] },
   { nodes, range, self, isAboutOutages }: Asked,
-  { earlier, members, problems }: Background,
+  { earlier, members, problems, isOver = false, failures = [] }: Background,
 ): Answer {
   const isAsked = (node: string): boolean => nodes?.includes(node) ?? true;
   const reachesIn = ({ node, from, to }: Outage): boolean => {
     if (to !== undefined || from >= range.from) return (to ?? from) >= range.from;
     const member = members.find(({ name }) => name === node);
-    return member !== undefined && (problems === undefined || !member.isOnline);
+    return member !== undefined && (isOver || !member.isOnline);
   };
   // Events are missing between the two lists if the later one is cut.
   const outages = outagesOf(truncated ? all : [...earlier, ...all], self).filter((outage) => isAsked(outage.node) && reachesIn(outage));
   const isUnlisted = (node: string, at: number): boolean =>
     isAsked(node) && !outages.some((outage) => outage.node === node && outage.from <= at && at <= (outage.to ?? Infinity) + START_MS);
-  const offline = problems === undefined ? [] : members.filter(({ name, isOnline }) => !isOnline && isUnlisted(name, Infinity)).map(({ name }) => name);
+  const offline = isOver ? [] : members.filter(({ name, isOnline }) => !isOnline && isUnlisted(name, Infinity)).map(({ name }) => name);
   // Nobody records an outage when all nodes lose power together.
   const starts = all.filter(({ code, node, at }) => code === 'NODE_STARTED' && isUnlisted(node, at)).map(({ node, at }) => `${node} on ${momentWords(at)}`);
-  const present = isAboutOutages ? [] : (problems ?? []).filter((problem) => nodes === undefined || problem.nodes.some(isAsked)).map(({ text }) => text);
+  const present = problems.filter((problem) => nodes === undefined || problem.nodes.some(isAsked)).map(({ text }) => text);
   const lines = all.filter((line) => nodes?.some((node) => line.node === node || line.text.includes(node)) ?? true);
   const isWarning = ({ level, code }: Line): boolean => code !== 'MEMBER_DOWN' && (level === 'warning' || level === 'error' || code === 'ALERT_FIRING');
   const warnings = mergeShared(lines.filter(isWarning)).map(({ line }) => line);
   const scope = `${nodes === undefined ? '' : ` for ${listOf(nodes)}`} ${truncated ? `since ${momentWords(all[0]?.at ?? range.from)}` : range.text}`;
-  const last = warnings.at(-1);
-  const sentences = [
-    ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline now.`]),
+  const latest = (some: readonly Line[]): string => [...new Set(some.toReversed().map(textOf))].slice(0, EPISODES_MAX).join('; ');
+  const isChange = ({ code, text }: Line): boolean =>
+    isAboutOutages ? code === 'SERVICE_CHANGED' && / was stopped|replicas: 0\)/.test(text) : CHANGE.test(code ?? '');
+  const changes = mergeShared(lines.filter(isChange)).map(({ line }) => line);
+  // One frequent warning must not hide a failure of another kind.
+  const kinds = [...new Map(warnings.map((line) => [`${line.code ?? ''} ${textOf(line).split(' ', 2).join(' ')}`, line])).values()];
+  const ranked = kinds.toSorted((a, b) => Number(/FAIL/.test(a.code ?? '')) - Number(/FAIL/.test(b.code ?? '')) || a.at - b.at);
+  const hasOutage = outages.length + offline.length + starts.length > 0;
+  const trouble = [
+    ...(warnings.length === 0 ? [] : [`The log has ${counted(warnings.length, 'warning')}${scope}: ${latest(ranked)}.`]),
+    ...failures,
     ...(present.length === 0 ? [] : [`There ${present.length === 1 ? 'is' : 'are'} ${counted(present.length, 'problem')} now: ${listOf(present, 2)}.`]),
+  ];
+  const ofNodes = [
+    ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline now.`]),
     ...(outages.length === 0 ? [] : [`${listOf(outages.toReversed().map(episodeWords), EPISODES_MAX)}.`]),
     ...(starts.length === 0 ? [] : [`The agent started without a recorded outage: ${listOf(starts.toReversed(), EPISODES_MAX)}.`]),
-    ...(outages.length + offline.length + starts.length === 0 ? [`No outage is recorded${scope}.`] : []),
-    ...(last === undefined ? [] : [`The log has ${counted(warnings.length, 'other warning')}; the latest came from ${last.node}: ${textOf(last)}.`]),
-    ...(last === undefined && !isAboutOutages ? [`The log has ${counted(lines.length, 'event')}, and no other warning.`] : []),
+    ...(hasOutage ? [] : [`No outage${nodes === undefined && trouble.length > 0 ? ' of a node' : ''} is recorded${scope}.`]),
+  ];
+  const sentences = [
+    ...(outages.length + offline.length > 0 || (isAboutOutages && nodes !== undefined) ? [...ofNodes, ...trouble] : [...trouble, ...ofNodes]),
+    ...(changes.length === 0 ? [] : [`Latest changes: ${latest(changes)}.`]),
+    ...(warnings.length === 0 && lines.length > 0 && !isAboutOutages ? [`The log has ${counted(lines.length, 'event')}, and no other warning.`] : []),
     ...(truncated ? [`Only the latest ${counted(all.length, 'event')} were read; \`robonet timeline\` shows earlier ones.`] : []),
   ];
   const shown = isAboutOutages ? lines.filter(({ code }) => /^(MEMBER|AGENT)_|NODE_STARTED|BLACKOUT/.test(code ?? '')) : lines;

@@ -1,5 +1,5 @@
 /** Sentences about the timeline and the logs of the past. */
-import { counted, rangeWords, unknownFor } from '#agent/platform/answers.ts';
+import { counted, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
 import { type Answer, type AnswerContext, frame, LATEST_WORDS, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { timelineAnswer } from './timeline-answer.ts';
@@ -7,10 +7,14 @@ import { formatLocal } from '#agent/cli/moment.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { Line } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
+import { readAround, withCaveats } from './period.ts';
 
 const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;
-const LEVELS = { error: 'error, failure, critical, fatal, severe, exception', warning: 'warning, problem, issue, complaint, complain' };
+const LEVELS = {
+  error: 'error, error level, failure, critical, fatal, severe, exception',
+  warning: 'warning, warning level, problem, issue, complaint, complain',
+};
 const NOTABLE = `recent, latest, last, new, unusual, interesting, important, bad, odd, strange, weird, funny, serious, major, noteworthy, of note, summarize, summarise, history, notable, should,
   went, up, doing, out of ordinary, worth knowing, log, sequence, worth mentioning, of interest, big, significant, special, unexpected, exciting, main, key, highlights, wrong,
         need to know, ought, must, system, pi, network`;
@@ -29,16 +33,19 @@ function timelineInput({ nodes, range }: Asked): InputOf<Api['logs.timeline']> {
 /** Only the other nodes have recorded that a node was offline. */
 const answerAbout =
   (subject: 'outages' | 'everything') =>
-  async (own: OutputOf<Api['logs.timeline']>, asked: Asked, { api, self }: AnswerContext): Promise<Answer> => {
-    const [timeline, before, status] = await Promise.all([
-      asked.nodes === undefined ? own : api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined })),
-      api.call('logs.timeline', { to: asked.range.from - 1, limit: LIMITS.linesMax }),
-      api.call(subject === 'outages' ? 'status' : 'status.checked', {}),
+  async (own: OutputOf<Api['logs.timeline']> | undefined, asked: Asked, context: AnswerContext): Promise<Answer> => {
+    const { api, self, now } = context;
+    const timeline = own !== undefined && asked.nodes === undefined ? own : await api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined }));
+    const [{ earlier, caveats }, failures, status] = await Promise.all([
+      readAround(timeline, asked, context),
+      subject === 'outages' && asked.nodes !== undefined ? [] : context.failures(asked),
+      api.call('status.checked', {}),
     ]);
     const members = status.nodes.map(({ name, self: isSelf, liveness }) => ({ name, isOnline: isSelf || liveness === 'up' || liveness === 'suspect' }));
-    const isOver = (asked.range.to ?? Infinity) < Date.now() - MINUTE;
-    const problems = isOver ? undefined : status.problems.filter(({ severity }) => severity !== 'notice');
-    return timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' }, { earlier: before.lines, members, problems });
+    const isOver = (asked.range.to ?? Infinity) < now - MINUTE;
+    const problems = status.problems.filter(({ severity }) => severity !== 'notice');
+    const background = { earlier, members, problems, isOver, failures };
+    return withCaveats(timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' }, background), caveats);
   };
 
 function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]; truncated: boolean; unreachable: readonly string[] }, what: string): Answer {
@@ -81,6 +88,7 @@ export const vocabulary: Vocabulary = {
       commands: ['events'],
       examples: ['show the last {count} events'],
       nouns: ['event', 'last, latest, most recent'],
+      coversPast: true,
       slots: { count: { type: 'number', isRequired: true } },
       input: ({ count }) => ({ limit: Math.min(Math.max(count, 1), LIMITS.linesMax) }),
       answer: (found) => linesAnswer({ ...found, truncated: false }, 'of the timeline'),
@@ -94,7 +102,7 @@ export const vocabulary: Vocabulary = {
           wrong, fail, hiccup, drama, quiet, ok, okay, fine, all right, alright, stable, smoothly, how did, how has, how have, how was, how were, go well, funny, unexpected,
         abnormal`,
       ],
-      also: `${NOTABLE}, go, run, thing, stay`,
+      also: `${NOTABLE}, go, run, thing, stay, service, app, job, ever`,
       slots: { nodes, range: { type: 'range', isRequired: true } },
       input: timelineInput,
       answer: answerAbout('everything'),
@@ -126,7 +134,7 @@ export const vocabulary: Vocabulary = {
       commands: ['timeline'],
       examples: ['was ({nodes}|anything) offline {range}'],
       nouns: [`${OFFLINE}, online, stay up, up, available, availability, reachable, uptime`],
-      also: 'when, why, long, time, often, point, stay, go, went, pi, unexpected, unexpectedly, itself',
+      also: 'when, why, long, time, often, point, stay, go, went, pi, unexpected, unexpectedly, itself, service, app',
       slots: { nodes, range: { type: 'range', isRequired: true } },
       input: timelineInput,
       answer: answerAbout('outages'),
@@ -137,6 +145,15 @@ export const vocabulary: Vocabulary = {
       examples: ['outages of {nodes} {range}'],
       nouns: ['was, ever', 'down, offline, unreachable'],
       also: 'when, why, time, often, last, long',
+      slots: { nodes: { ...nodes, isRequired: true }, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: timelineInput,
+      answer: answerAbout('outages'),
+    }),
+    frame({
+      method: 'logs.timeline',
+      commands: ['timeline'],
+      examples: ['why is {nodes} offline [{range}]'],
+      nouns: ['why is, why are', 'down, offline, unreachable'],
       slots: { nodes: { ...nodes, isRequired: true }, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: answerAbout('outages'),
@@ -156,7 +173,7 @@ export const vocabulary: Vocabulary = {
       commands: ['logs'],
       examples: ['[{level}] logs [of {nodes}] {range}', '[were there] any (errors|warnings) [on [the] {nodes}] {range}'],
       nouns: [`${LINES}, ${LEVELS.error}, warning, complaint, complain`],
-      also: `agent, system, say, said, throw, threw, only, appear, show up, come up, pop up, occur, happen, level, output, wrote, written, recorded, tail, new, serious, bad,
+      also: `agent, system, say, said, throw, threw, only, appear, show up, come up, pop up, occur, happen, output, wrote, written, recorded, tail, new, serious, bad,
         reported, produced, came, occurred, seen, noticed, worth, important, recent, latest, give, raised, generated`,
       slots: { nodes, level: { type: { choices: LEVELS } }, range: { type: 'range', isRequired: true } },
       input: ({ nodes = [], level, range }) => ({
@@ -165,8 +182,13 @@ export const vocabulary: Vocabulary = {
         nodes,
         level: level === undefined ? 'info' : level.includes('warning') ? 'warning' : 'error',
       }),
-      answer: (found, { level, range }) =>
-        linesAnswer(found, `${level === undefined ? '' : `with ${level.includes('warning') ? 'a warning or ' : ''}an error `}${range.text}`),
+      answer: async (found, { nodes, level, range }, context) => {
+        const answer = linesAnswer(found, `${level === undefined ? '' : `with ${level.includes('warning') ? 'a warning or ' : ''}an error `}${range.text}`);
+        if (found.lines.length > 0 && level === undefined) return answer;
+        // Most failures are logged as warnings, or not at all.
+        const { text } = await answerAbout('everything')(undefined, { nodes, range }, context);
+        return found.lines.length === 0 ? withLead(answer, text) : { ...answer, text: `${answer.text} ${text}` };
+      },
     }),
     frame({
       method: 'logs.search',

@@ -1,10 +1,21 @@
 /** Sentences about the object store. */
-import { counted, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import { counted, isWithin, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  ABOUT_STATE,
+  type Answer,
+  type AnswerContext,
+  type Cell,
+  commandFrame,
+  frame,
+  LATEST_WORDS,
+  type NameType,
+  STATE_WORDS,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { Listing, ScrubReport, StoreStatus } from './contract.ts';
+import type { Listing, ObjectInfo, ScrubReport, StoreStatus } from './contract.ts';
 import { redundancy, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
 /** The first page of names. Any other file is named by its path. */
@@ -57,6 +68,32 @@ function listAnswer({ objects, folders, next }: Listing): Answer {
       ...folders.map((name) => ({ name, size: null, copies: null })),
       ...objects.map((object) => ({ name: object.name, size: formatBytes(object.size), copies: redundancy(object) })),
     ],
+  };
+}
+
+const FORGOTTEN = 'Purged versions and those beyond the retention period are not listed.';
+
+function changeWords({ name, deleted, author, storedBy, storedAt }: ObjectInfo): string {
+  return `${name} was ${deleted ? 'deleted' : 'written'} by ${author ?? `an unknown user of ${storedBy}`} on ${momentWords(storedAt)}`;
+}
+
+function versionRow({ name, version, storedAt, storedBy, author, size, deleted }: ObjectInfo): Record<string, Cell> {
+  return { name, version, stored: momentWords(storedAt), by: storedBy, author: author ?? null, size: deleted ? 'deleted' : formatBytes(size) };
+}
+
+/** A deleted file is in no list of names, so a name without its folder is looked for here. */
+async function versionsAnswer(exact: readonly ObjectInfo[], { name }: { readonly name: string }, { api }: AnswerContext): Promise<Answer> {
+  const versions = [...exact];
+  if (exact.length === 0)
+    for await (const one of api.stream('objects.versions', { name: '', isPrefix: true })) if (one.name.endsWith(`/${name}`)) versions.push(one);
+  const [latest] = versions.sort((a, b) => b.storedAt - a.storedAt);
+  if (latest === undefined) return { text: `The store has no version of ${name}. ${FORGOTTEN}` };
+  const own = versions.filter((one) => one.name === latest.name);
+  const deletion = latest.deleted ? undefined : own.find(({ deleted }) => deleted);
+  const size = latest.deleted ? '' : ` (${formatBytes(latest.size)})`;
+  return {
+    text: `${changeWords(latest)}${size}, and has ${counted(own.length, 'version')}.${deletion === undefined ? '' : ` Before, ${changeWords(deletion)}.`}`,
+    rows: versions.map(versionRow),
   };
 }
 
@@ -196,23 +233,27 @@ export const vocabulary: Vocabulary = {
       examples: ['versions of the file {name}'],
       nouns: [
         `version, revision, history, changed, modified, updated, edited, overwritten, uploaded, written, deleted, how big, how large, size, older copies, old copies, how old,
-        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote`,
+        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote, happened to`,
       ],
       also: `${STORE}, ${LATEST_WORDS}, old, older, earlier, previous, past, prior, available, kept, saved, was, were, who, stored, go back, made, change log`,
       slots: { name },
       input: ({ name }) => ({ name }),
-      answer: (versions, { name }) => {
-        const rows = versions.map(({ version, storedAt, storedBy, size, deleted }) => ({
-          version,
-          stored: momentWords(storedAt),
-          by: storedBy,
-          size: deleted ? 'deleted' : formatBytes(size),
-        }));
-        const [latest] = rows;
-        return {
-          text: `${name} has ${counted(rows.length, 'version')}${latest === undefined ? '' : `; the latest is from ${latest.stored} (${latest.size})`}.`,
-          rows,
-        };
+      coversPast: true,
+      answer: versionsAnswer,
+    }),
+    frame({
+      method: 'objects.versions',
+      isStream: true,
+      commands: ['store versions'],
+      examples: ['which stored files were deleted [{range}]'],
+      nouns: ['=deleted, =removed, anyone delete, someone delete, anybody delete', `was, were, did, who, which, what, has, got`],
+      also: `${STORE}, from, file, object, document, recently`,
+      slots: { range: { type: 'range' } },
+      input: () => ({ name: '', isPrefix: true }),
+      answer: (versions, { range }) => {
+        const deletions = versions.filter(({ deleted, storedAt }) => deleted && isWithin(storedAt, range)).toSorted((a, b) => b.storedAt - a.storedAt);
+        const none = `The store has no deletion of a file on record${rangeWords(range)}. ${FORGOTTEN}`;
+        return { text: deletions.length === 0 ? none : `${listOf(deletions.map(changeWords), 4)}.`, rows: deletions.map(versionRow) };
       },
     }),
     frame({

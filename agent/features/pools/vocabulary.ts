@@ -202,4 +202,8 @@ export const vocabulary: Vocabulary = {
       command: ({ pool, input }) => ['pool', 'submit', pool, input],
     }),
   ],
+  failures: async (_, api) =>
+    (await api.call('pools.status', {})).pools
+      .filter(({ jobs }) => jobs.failed + jobs.parked > 0)
+      .map(({ name, jobs }) => `The pool ${name} has ${counted(jobs.failed + jobs.parked, 'failed job')}, from unknown times.`),
 };

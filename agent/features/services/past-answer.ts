@@ -37,8 +37,9 @@ export function pastAnswer(
   const isChange = (line: Line): boolean => line.code === 'SERVICE_CHANGED' && isOwn(line);
   const changes = [...(truncated ? [] : earlier.filter(isChange).slice(-1)), ...own.filter(isChange)];
   const stop = changes.findLast(({ text }) => / was stopped|replicas: 0\)/.test(text));
+  const back = changes.find((line) => stop !== undefined && line.at > stop.at);
   const sentences = [
-    ...(stop === undefined ? [] : [`${name} was down from ${momentWords(stop.at)}: ${stop.text}.`]),
+    ...(stop === undefined ? [] : [`${name} was down from ${momentWords(stop.at)}${back === undefined ? '' : ` to ${momentWords(back.at)}`}: ${stop.text}.`]),
     ...(outages.length === 0 ? [] : [`${name} may have been down with its node: ${listOf(outages.toReversed().map(episodeWords), EPISODES_MAX)}.`]),
     last === undefined
       ? `No ${outages.length === 0 && stop === undefined ? '' : 'other '}problem of ${name} is recorded ${scope}.`

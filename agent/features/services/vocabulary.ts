@@ -1,6 +1,7 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
 import { LOG_LIMITS } from '#agent/features/logs/limits.ts';
-import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
+import { readAround, withCaveats } from '#agent/features/logs/period.ts';
+import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
@@ -83,10 +84,12 @@ function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly nam
   const entries = all.filter(({ at }) => at === null || isWithin(at, range)).toReversed();
   const rows = entries.map(({ at, action, author }) => ({ time: at === null ? 'unknown' : momentWords(at), action, by: author ?? 'unknown' }));
   const [last] = rows;
-  return {
-    text: last === undefined ? `${name} has no recorded change${rangeWords(range)}.` : `${name} was last ${last.action} by ${last.by}: ${last.time}.`,
-    rows,
-  };
+  const others = [...Map.groupBy(rows, ({ action }) => action).values()].slice(1).flatMap((group) => group.slice(0, 1));
+  const before = others.length === 0 ? '' : ` Before, it was ${listOf(others.map(({ action, by, time }) => `${action} by ${by} (${time})`))}.`;
+  const text =
+    last === undefined ? `${name} has no recorded change${rangeWords(range)}.` : `${name} was last ${last.action} by ${last.by}: ${last.time}.${before}`;
+  const isFull = all.length > 0 && all[0]?.action !== 'created';
+  return withLead({ text, rows }, ...(isFull ? droppedBefore('Changes', all[0]?.at ?? -Infinity, range) : []));
 }
 
 const timelineInput = ({ range }: { readonly range: TimeRange }): InputOf<Api['logs.timeline']> => ({
@@ -96,18 +99,25 @@ const timelineInput = ({ range }: { readonly range: TimeRange }): InputOf<Api['l
 });
 
 async function problemsOf(
-  timeline: OutputOf<Api['logs.timeline']>,
+  found: OutputOf<Api['logs.timeline']> | undefined,
   asked: { readonly name: string; readonly range: TimeRange },
-  { api, self }: AnswerContext,
+  context: AnswerContext,
 ): Promise<Answer> {
-  const [before, services] = await Promise.all([
-    api.call('logs.timeline', { to: asked.range.from - 1, limit: LOG_LIMITS.linesMax }),
-    api.call('services.list', { name: asked.name }),
-  ]);
-  const hosts = services.flatMap(({ replicas }) => replicas.map(({ node }) => node));
-  const { text, ...table } = pastAnswer(timeline, asked, { earlier: before.lines, hosts, self });
-  const present = services.filter(({ state }) => state !== 'healthy').map((service) => `Now ${stateOf(service)}`);
-  return { text: [...present, text].join(' '), ...table };
+  const { api, self } = context;
+  const timeline = found ?? (await api.call('logs.timeline', timelineInput(asked)));
+  const [{ earlier, caveats }, all] = await Promise.all([readAround(timeline, asked, context), api.call('services.list', {})]);
+  const services = all.filter(({ name }) => name === asked.name);
+  const replicas = services.flatMap((service) => service.replicas);
+  const restarts = replicas.reduce((sum, replica) => sum + replica.restarts, 0);
+  const [first] = await api.call('services.history', { name: asked.name });
+  if (first?.action === 'created' && first.at !== null && first.at > (asked.range.to ?? Infinity))
+    return { text: `${asked.name} was created only on ${momentWords(first.at)}.` };
+  return withLead(
+    withCaveats(pastAnswer(timeline, asked, { earlier, hosts: replicas.map(({ node }) => node), self }), caveats),
+    ...services.filter(({ state }) => state !== 'healthy').map((service) => `Now ${stateOf(service)}`),
+    // A single crash leaves no event.
+    restarts === 0 ? '' : `${asked.name} has had ${counted(restarts, 'restart')}, at unknown times.`,
+  );
 }
 
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
@@ -188,6 +198,7 @@ export const vocabulary: Vocabulary = {
       examples: ['status of the stopped service {name}'],
       nouns: [`${STATE_WORDS}, stopped, who stopped`],
       also: `${ABOUT_STATE}, when`,
+      coversPast: true,
       slots: { name: { type: STOPPED, isRequired: true } },
       input: ({ name }) => ({ name }),
       answer: (all, { name }) => {
@@ -224,7 +235,8 @@ export const vocabulary: Vocabulary = {
         will, loading, open, opening, work, connect, reach, access, anywhere, any more, currently on, image tag, tag, desired, wanted, page`,
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
-      answer: ([service], { name, node }) => {
+      coversPast: true,
+      answer: async ([service], { name, node }, context) => {
         if (service === undefined) return { text: `${name} is gone.` };
         const here = service.replicas.find((replica) => replica.node === node);
         const lead = node === undefined ? '' : here === undefined ? `${name} does not run on ${node}. ` : `${name} is ${here.state} on ${node}. `;
@@ -237,6 +249,10 @@ export const vocabulary: Vocabulary = {
           port: service.spec.port ?? null,
           detail,
         }));
+        if (context.past !== undefined) {
+          const { text } = await problemsOf(undefined, { name, range: context.past }, context);
+          return { text: `${text}${service.state === 'healthy' ? ` Now ${stateOf(service)}` : ''} ${lead}`.trim(), rows };
+        }
         return { text: lead + stateOf(service) + (restarts === 0 ? '' : ` It has had ${counted(restarts, 'restart')}.`), rows };
       },
     }),
@@ -254,7 +270,7 @@ export const vocabulary: Vocabulary = {
       method: 'logs.timeline',
       commands: ['timeline'],
       examples: ['did {name} fail {range}'],
-      nouns: ['crash, fail, die, died, down, restarted, outage, problem, issue, trouble, stable, was, did'],
+      nouns: ['crash, fail, die, died, down, restarted, outage, problem, issue, trouble, stable, was, did, ok, okay, fine, up'],
       also: `${ABOUT_STATE}, go, went, stay, time, often, when, point`,
       slots: { name, range: { type: 'range', isRequired: true } },
       input: timelineInput,
@@ -264,7 +280,7 @@ export const vocabulary: Vocabulary = {
       method: 'logs.timeline',
       commands: ['timeline'],
       examples: ['was {name} down {range}'],
-      nouns: ['was, ever', 'down, offline, unavailable, unreachable, broken, crash, outage'],
+      nouns: ['was, ever, when did', 'down, go down, fail, offline, unavailable, unreachable, broken, crash, outage'],
       also: 'when, why, long, time, last, point, often',
       slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
@@ -344,7 +360,9 @@ export const vocabulary: Vocabulary = {
         const lines = all.filter(({ at, isError }) => !isError && isWithin(at, range));
         const last = lines.at(-1);
         const lead =
-          last === undefined ? `The latest output of ${name} has no line${rangeWords(range)}.` : `${name} last printed${rangeWords(range)}: ${last.text}`;
+          last === undefined
+            ? `Only the latest output of ${name} was read, and it has no line${rangeWords(range)}.`
+            : `${name} last printed${rangeWords(range)}: ${last.text}`;
         const rows = lines.map(({ at, node, text }) => ({ time: momentWords(at), node, text }));
         return { text: lead + unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node)), rows };
       },
@@ -355,13 +373,22 @@ export const vocabulary: Vocabulary = {
       examples: ['history of {name} [{range}]', 'who changed {name}'],
       nouns: [
         `history, change, changed, modified, touched, edited, revision, scaled, changelog, rolled back, who stopped, who deployed, who created, last deployed,
-          previous versions, old versions, past deployments, happened to, who restarted, who updated, who started, who removed, who rolled, who upgraded, who turned off,
+          previous versions, old versions, past deployments, who restarted, who updated, who started, who removed, who rolled, who upgraded, who turned off,
         who shut down, who took down, deploy history, release history, earlier versions, older versions`,
       ],
       also: `${LATEST_WORDS}, previous, past, version, deployed, rollout, made, who`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ name }),
       answer: historyOf,
+    }),
+    frame({
+      method: 'services.history',
+      commands: ['service history'],
+      examples: ['what happened to {name} {range}'],
+      nouns: ['happened to, happened with'],
+      slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: ({ name }) => ({ name }),
+      answer: async (all, asked, context) => withLead(historyOf(all, asked), (await problemsOf(undefined, asked, context)).text),
     }),
     frame({
       method: 'services.history',
@@ -603,4 +630,9 @@ export const vocabulary: Vocabulary = {
       command: ({ name, node }) => ['service', 'update', name, '--on', node],
     }),
   ],
+  failures: async ({ nodes }, api) => {
+    const services = await api.call('services.list', {});
+    const restarted = services.filter(({ replicas }) => replicas.some(({ node, restarts }) => restarts > 0 && (nodes?.includes(node) ?? true)));
+    return restarted.length === 0 ? [] : [`Replicas of ${listOf(restarted.map(({ name }) => name))} have restarted, at unknown times.`];
+  },
 };

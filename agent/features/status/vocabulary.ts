@@ -29,12 +29,13 @@ export const vocabulary: Vocabulary = {
         majority, left, present, holds, runs, lost, can fail, may fail, can go down, before, without losing, tolerate`,
       slots: { node: { type: 'node' } },
       input: () => ({}),
-      answer: ({ nodes }) => {
+      answer: ({ nodes }, { node }) => {
         const voters = nodes.filter(({ voter }) => voter);
         const leader = voters.find((node) => node.leader)?.name;
         const online = voters.filter(({ self, liveness }) => self || liveness === 'up').length;
+        const lead = node === undefined || voters.some(({ name }) => name === node) ? '' : `${node} is no voter. `;
         return {
-          text: `${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${counted(voters.length, 'voter')}: ${listOf(voters.map(({ name }) => name))}; ${String(online)} online, and a quorum needs ${String(Math.floor(voters.length / 2) + 1)}.`,
+          text: `${lead}${leader === undefined ? 'There is no leader' : `${leader} is the leader`}, and the mesh has ${counted(voters.length, 'voter')}: ${listOf(voters.map(({ name }) => name))}; ${String(online)} online, and a quorum needs ${String(Math.floor(voters.length / 2) + 1)}.`,
           rows: voters.map(({ name, self, liveness }) => ({ voter: name, state: self ? 'up' : liveness })),
         };
       },
@@ -66,6 +67,7 @@ export const vocabulary: Vocabulary = {
       examples: ['show the last network split'],
       nouns: ['network split, network partition, split brain, split-brain, heal report'],
       also: 'last, latest, when, happened, during',
+      coversPast: true,
       input: () => ({}),
       answer: ({ report }) => ({
         text:

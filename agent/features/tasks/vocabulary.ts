@@ -32,7 +32,7 @@ export const vocabulary: Vocabulary = {
         const tasks = all.filter((task) => (node ?? task.node.name) === task.node.name && isWithin(task.startedAt, range));
         const failed = tasks.filter(({ exitCode }) => exitCode !== null && exitCode !== 0).length;
         return {
-          text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running, and ${String(failed)} exited with an error.`,
+          text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running, and ${String(failed)} exited with an error.${range === undefined ? '' : ' Finished tasks are kept for at most a day.'}`,
           rows: tasks.map(({ id, command, node, state }) => ({ task: id, command: command.join(' '), node: node.name, state })),
         };
       },

@@ -1,17 +1,21 @@
 /** Sentences about workflows, schedules and what waits for approval. */
-import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, withLead } from '#agent/platform/answers.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
+  type Answer,
   type AnyFrame,
   frame,
   LATEST_WORDS,
   LOG_WORDS,
   type NameType,
   STATE_WORDS,
+  type TimeRange,
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import type { RunRecord } from './records.ts';
 import { isScheduleName } from './schedule.ts';
 
 const WORKFLOW: NameType = {
@@ -25,6 +29,20 @@ const WORKFLOW: NameType = {
 const name = { type: WORKFLOW, isRequired: true } as const;
 const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled, worked out,
         turn out, end well, fired, errored`;
+
+const NO_RUN = { code: 'RN-WORKFLOW-002', answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }) };
+
+function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined): boolean {
+  return isWithin(startedAt, range) || (startedAt < (range?.from ?? 0) && (endedAt ?? Infinity) >= (range?.from ?? 0));
+}
+
+/** A frequent workflow keeps only its latest runs. */
+function droppedRuns(runs: readonly RunRecord[], range: TimeRange | undefined): readonly string[] {
+  return [...Map.groupBy(runs, ({ workflow }) => workflow)]
+    .filter(([, own]) => own.length >= LIMITS.historyPerWorkflowMax || runs.length >= LIMITS.historyRunsMax)
+    .flatMap(([name, own]) => droppedBefore(`Runs of ${name}`, Math.min(...own.map(({ startedAt }) => startedAt)), range))
+    .slice(0, 3);
+}
 
 const decision = (verbs: string, approved: boolean): AnyFrame =>
   frame({
@@ -55,12 +73,14 @@ export const vocabulary: Vocabulary = {
       slots: { range: { type: 'range' } },
       input: () => ({}),
       answer: ({ workflows, runs: all }, { range }) => {
-        const runs = all.filter(({ startedAt }) => isWithin(startedAt, range));
+        const runs = all.filter((run) => ranIn(run, range));
+        const idle = workflows.map(({ name }) => name).filter((name) => !runs.some(({ workflow }) => workflow === name));
+        const notes = [...(idle.length === 0 ? [] : [`No recorded run${rangeWords(range)}: ${listOf(idle)}.`]), ...droppedRuns(all, range)];
         const failed = [...new Set(runs.filter(({ state }) => state === 'failed').map(({ workflow }) => workflow))];
-        const running = runs.filter(({ state }) => state === 'running').length;
+        const running = all.filter(({ state }) => state === 'running').length;
         const saved = workflows.length === 0 ? '' : ` (${listOf(workflows.map(({ name }) => name))})`;
         return {
-          text: `Saved workflows: ${String(workflows.length)}${saved}. Running now: ${String(running)}. Failed${rangeWords(range) || ' recently'}: ${listOf(failed) || 'none'}.`,
+          text: `Saved workflows: ${String(workflows.length)}${saved}. Running now: ${String(running)}. Failed${rangeWords(range) || ' recently'}: ${[`${listOf(failed) || 'none'}.`, ...notes].join(' ')}`,
           rows: runs.slice(0, 20).map(({ id, workflow, state, startedAt }) => ({ run: id, workflow, state, started: momentWords(startedAt) })),
         };
       },
@@ -126,20 +146,25 @@ export const vocabulary: Vocabulary = {
         duration, started, begin, began, stop, stopped, manage, break, at which, exit code, happened with, attempt, execution, yet, made`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ run: name }),
+      ifFault: NO_RUN,
       answer: async (latest, { name, range }, { api }) => {
-        const id = isWithin(latest.startedAt, range)
-          ? latest.id
-          : (await api.call('workflows.list', { name })).runs.find((run) => isWithin(run.startedAt, range))?.id;
-        if (id === undefined) return { text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` };
-        const { state, steps, startedAt, endedAt } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
-        const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
         const { runs } = await api.call('workflows.list', { name });
+        const dropped = range === undefined ? [] : droppedRuns(runs, range);
+        const id = [latest, ...runs].find((run) => ranIn(run, range))?.id;
+        if (id === undefined)
+          return withLead({ text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` }, ...dropped);
+        const { state, steps, startedAt, endedAt, trigger, author } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
+        const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
+        const by = trigger.kind === 'manual' && author !== undefined ? ` It was started by ${author.name}.` : '';
         const good = state === 'succeeded' ? undefined : runs.find((run) => run.state === 'succeeded');
-        const others = range === undefined ? [] : runs.filter((run) => run.id !== id && run.state === 'failed' && isWithin(run.startedAt, range));
-        const earlier = others.length === 0 ? '' : ` ${counted(others.length, 'earlier run')}${rangeWords(range)} failed.`;
+        const others = runs.filter((run) => run.id !== id && run.state === 'failed' && ranIn(run, range));
+        const earlier =
+          others.length === 0
+            ? ''
+            : ` ${counted(others.length, 'earlier run')}${rangeWords(range)} failed, the last on ${momentWords(others[0]?.startedAt ?? 0)}.`;
         const success = good === undefined ? '' : ` Its last successful run began on ${momentWords(good.startedAt)}.`;
         return {
-          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${earlier}${success}`,
+          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${earlier}${success}${[by, ...dropped].join(' ')}`,
           rows: steps.map((step) => ({ step: step.name, state: step.state, note: step.note })),
         };
       },
@@ -158,7 +183,7 @@ export const vocabulary: Vocabulary = {
         const runs = all.filter(({ startedAt }) => isWithin(startedAt, range));
         const nextAt = workflows.find((one) => one.name === name)?.nextAt ?? null;
         return {
-          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}${rangeWords(range)}.`,
+          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}${rangeWords(range)}.${['', ...droppedRuns(all, range)].join(' ')}`,
           rows: runs.slice(0, 20).map(({ id, state, startedAt }) => ({ run: id, state, started: momentWords(startedAt) })),
         };
       },
@@ -171,7 +196,9 @@ export const vocabulary: Vocabulary = {
       nouns: [LOG_WORDS],
       also: `${ABOUT_LOGS}, run, failed, step, previous`,
       slots: { name },
+      coversPast: true,
       input: ({ name }) => ({ run: name }),
+      ifFault: NO_RUN,
       answer: (logs, { name }) => ({
         text: `The latest run of ${name} ${logs.length === 0 ? 'printed nothing.' : `last printed: ${logs.at(-1)?.text.trim().split('\n').at(-1) ?? ''}`}`,
         rows: logs
@@ -250,4 +277,9 @@ export const vocabulary: Vocabulary = {
       }),
     }),
   ],
+  failures: async ({ range }, api) => {
+    const { runs } = await api.call('workflows.list', {});
+    const failed = runs.filter((run) => run.state === 'failed' && ranIn(run, range));
+    return [...Map.groupBy(failed, ({ workflow }) => workflow)].map(([name, own]) => `The workflow ${name} failed ${counted(own.length, 'time')}.`);
+  },
 };

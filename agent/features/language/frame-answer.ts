@@ -1,0 +1,36 @@
+/** Runs a frame's answer, and says so if it does not cover the tense or a value of the sentence. */
+import { listOf, withLead } from '#agent/platform/answers.ts';
+import type { Answer, AnswerContext } from '#agent/platform/vocabulary.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Fill, Said } from './fill-frame.ts';
+import type { CompiledFrame } from './frame-words.ts';
+import { coversPast, IMPLIED_PERIOD, isAboutPast, ONLY_PRESENT } from './tense.ts';
+import { rangeOf } from './time-range.ts';
+
+type Slots = Readonly<Record<string, unknown>>;
+
+export async function answerOfFrame(
+  { compiled, fills, slots, said }: { readonly compiled: CompiledFrame; readonly fills: readonly Fill[]; readonly slots: Slots; readonly said: Said },
+  output: unknown,
+  context: AnswerContext,
+): Promise<Answer> {
+  const { frame } = compiled;
+  if (frame.ifFault !== undefined && isFault(output)) return frame.ifFault.answer(slots);
+  if (compiled.verbs.size > 0) return frame.answer(output, slots, { ...context, past: undefined });
+  const read = new Set<string | symbol>();
+  const watched = new Proxy(slots, {
+    get: (target, name): unknown => {
+      read.add(name);
+      return Reflect.get(target, name);
+    },
+  });
+  const past = isAboutPast(said.utterance.words) ? rangeOf(IMPLIED_PERIOD, said.now) : undefined;
+  frame.input(watched, said.now);
+  const answer = await frame.answer(output, watched, { ...context, past });
+  const ignored = fills.filter(({ slot }) => !read.has(slot.name)).map(({ typed }) => `"${typed}"`);
+  return withLead(
+    answer,
+    past === undefined || coversPast(frame) ? '' : ONLY_PRESENT,
+    ignored.length === 0 ? '' : `This is not limited to ${listOf(ignored)}.`,
+  );
+}
