@@ -40,9 +40,11 @@ export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, pro
 function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered: readonly string[]): readonly string[] {
   const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
   const asksForFailures = conditionsOf(stage).some(({ question, match = {} }) => question === 'services' && match['service'] === undefined);
-  const isNarrow = asksForFailures || stepOf(stage, 'synthesize')?.as === 'presence';
+  const isPresence = stepOf(stage, 'synthesize')?.as === 'presence';
+  const isNarrow = asksForFailures || isPresence;
   if (!isNarrow && stepOf(stage, 'scatter')?.questions.includes('health') !== true) return [];
   const texts = problems
+    .filter(({ code }) => !isPresence || /^(SERVICE|WORKFLOW|BACKUP|VOLUME|POOL|PLUGIN|NAME)/.test(code))
     .filter(({ nodes, severity }) => severity !== 'notice' && (nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node))))
     .map(({ text }) => text);
   return texts.length === 0 ? [] : [`the mesh has ${counted(texts.length, 'problem')}: ${listOf(texts, 3)}`];
