@@ -55,8 +55,8 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const [client, path] = [clientFor(invocation), invocation.argument(0) ?? ''];
   const folder = new BackupFolder(path, new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')));
   const [found, disk] = [await folder.identify(), await locate(place.path)];
+  const known = await client.call('backups.find', place).catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
   if (!invocation.flag('systemDisk')) {
-    const known = await client.call('backups.find', place).catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
     const expected = { mountPoint: known?.lastGood?.mountPoint, fstab: await readFstab(), isNew: found !== 'ours', isScheduled: invocation.flag('scheduled') };
     const why = whyUnmounted(disk, expected);
     if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
@@ -98,6 +98,8 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const lost = {
     lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
     lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0),
+    repaired: rest.repaired.length,
+    wasEmptied: found === 'empty' && known?.lastGood != null,
   };
   await record(failure === undefined ? { good: { ...good, ...lost } } : { failure });
   report.failed.push(...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []));
@@ -112,6 +114,7 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
       ...rest.lost.map((name) => printable(`damaged beyond repair: an older version of ${name}`)),
       ...(failure === undefined ? [] : [printable(`${failure.cause}. ${failure.next}`)]),
     );
+  if (lost.wasEmptied && !output.json) output.complain(printable(`${path} held a backup at the last run and was empty now, so it has no earlier generations`));
   if (found === 'empty') output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
   return failure === undefined ? EXIT.ok : EXIT.partlyFailed;
 }

@@ -27,6 +27,8 @@ export const good = z.object({
   bytes: count,
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count.default(0).describe('versions in older generations that neither the backup nor the store has intact'),
+  repaired: count.default(0).describe('damaged or missing files that were copied again, since the last run that a person started'),
+  wasEmptied: z.boolean().default(false).describe('whether a run since then found the earlier generations gone'),
 });
 export const failure = z.object({ cause: z.string(), next: z.string() });
 export type Failure = z.infer<typeof failure>;
@@ -58,17 +60,18 @@ export const destination = z.strictObject({
 export type Destination = z.infer<typeof destination>;
 
 const dryRun = z.boolean().default(false);
+const running = z.object({ isRunning: z.boolean() });
 const requested = z.custom<{ readonly request: string | null }>();
 
 export const contract = {
   errors,
   events: {
     BACKUP_FAILED: 'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
-    BACKUP_DAMAGED: 'The newest generation of a backup is complete, but an older one has damage that cannot be repaired.',
+    BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
     BACKUP_OVERDUE: 'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
   },
   rpc: {
-    'backups.run-here': { summary: 'Start a scheduled backup of this node now.', access: 'work', input: z.object({ path, dryRun }), output: z.null() },
+    'backups.run-here': { summary: 'Start a scheduled backup of this node now.', access: 'work', input: z.object({ path, dryRun }), output: running },
   },
   api: {
     'backups.dependants': dependantsMethod,
@@ -114,7 +117,7 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ node: nodeReference, path, dryRun }),
-      output: z.null(),
+      output: running,
     },
     'backups.forget': {
       summary: 'End the schedule of a backup and stop reporting on it. Its files stay.',

@@ -81,11 +81,17 @@ export class Registry {
     return ended ?? (role === 'viewer' || (role === 'user' && author.key !== undefined && isVerified) ? `${author.name} is not an admin` : null);
   }
 
-  /** A folder that never held a backup and has no schedule is a typing mistake, and is not remembered. */
-  async record(place: Location, outcome: Outcome): Promise<void> {
+  /**
+   * A folder that never held a backup and has no schedule is a typing mistake, and is not remembered.
+   * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
+   */
+  async record(place: Location, outcome: Outcome, isUnattended: boolean): Promise<void> {
     const [where, known, at] = [location.parse(place), this.find(place), this.#platform.clock.now().wall];
-    if ('good' in outcome) await this.#results.put(keyOf(where), { ...where, lastGood: { ...outcome.good, at }, lastFailure: null });
-    else if (known !== undefined) {
+    if ('good' in outcome) {
+      const earlier = isUnattended ? known?.lastGood : undefined;
+      const findings = { repaired: outcome.good.repaired + (earlier?.repaired ?? 0), wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true };
+      await this.#results.put(keyOf(where), { ...where, lastGood: { ...outcome.good, ...findings, at }, lastFailure: null });
+    } else if (known !== undefined) {
       const [cause, next] = [outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX), outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX)];
       await this.#results.put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
     }

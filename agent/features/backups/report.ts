@@ -44,8 +44,16 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       text: `${what} is overdue (${last})`,
       next: `Check that ${host} is on and its clock is right, then run \`${command}\`.`,
     };
-  const { lostGenerations = 0, lostVersions = 0 } = lastGood ?? {};
-  if (lostGenerations + lostVersions === 0) return undefined;
+  const { lostGenerations = 0, lostVersions = 0, repaired = 0, wasEmptied = false } = lastGood ?? {};
+  if (lostGenerations + lostVersions === 0) {
+    // A run by hand has printed these findings.
+    if (schedule === null || (repaired === 0 && !wasEmptied)) return undefined;
+    const found = wasEmptied
+      ? 'found its folder empty and began again, without the earlier generations'
+      : `copied ${counted(repaired, 'damaged or missing object')} again`;
+    const next = `Check the disk on ${host}, and replace it if it is failing. Then run \`${command}\`.`;
+    return { ...base, code: 'BACKUP_DAMAGED', severity: 'warning', text: `${what} ${found}; its newest generation is complete`, next };
+  }
   const [lost, cure] =
     lostGenerations > 0
       ? [counted(lostGenerations, 'generation'), `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`]

@@ -18,7 +18,7 @@ import type { Destination } from './contract.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { problemOf } from './report.ts';
 
-/** Long enough to see a wrong folder or a missing disk. */
+/** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
 const POLL_MS = 250;
 
@@ -51,11 +51,21 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     output.line(printable(`scheduled a backup ${what}`));
     output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
   }
-  const result = await nextResult(client, { host: node, path }, before, context.signal);
+  const follow = (): Promise<Destination | undefined> => nextResult(client, { host: node, path }, before, context.signal);
+  let result = await follow();
+  if (everyMs === undefined && result === undefined) {
+    output.note(printable(`waiting for ${node}; Ctrl-C leaves the run going`));
+    for (let isRunning = true; isRunning && result === undefined; result = await follow())
+      ({ isRunning } = await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal }));
+  }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   const problem = result && problemOf(result, Date.now());
   if (problem !== undefined) {
     if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
+    if (problem.code !== 'BACKUP_DAMAGED' || (result?.lastGood?.lostGenerations ?? 0) + (result?.lastGood?.lostVersions ?? 0) > 0) return EXIT.failed;
+  }
+  if (result === undefined && everyMs === undefined) {
+    if (!output.json) output.complain(printable(`the run on ${node} ended without a result`), '  See `robonet status`, and run the backup again.');
     return EXIT.failed;
   }
   if (result?.lastGood == null) {

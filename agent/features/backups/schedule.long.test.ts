@@ -32,6 +32,10 @@ test('a schedule runs on its node, and another node reports its age and its fail
           .filter(({ code }) => code.startsWith('BACKUP_')),
       ).toEqual([]),
     );
+    rmSync(folder, { recursive: true });
+    expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: expect.stringContaining('found its folder empty') });
+    expect((await store('backup', folder, '--on', 'b', '--every', '2d')).err).toContain('found its folder empty');
+    expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: '' });
     await store('backup', folder, '--on', 'b', '--off');
     expect(await a.client.call('backups.list', {})).toEqual([]);
   } finally {

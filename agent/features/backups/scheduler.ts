@@ -28,6 +28,8 @@ interface Attempts {
   stop: (() => void) | undefined;
   isRunning: boolean;
   hasReported: boolean;
+  /** A person has asked for a run that has not been recorded yet. */
+  isRequested: boolean;
 }
 
 export class Scheduler {
@@ -56,22 +58,30 @@ export class Scheduler {
     }
   }
 
-  runNow(path: string, isDryRun: boolean): void {
+  runNow(path: string, isDryRun: boolean): { isRunning: boolean } {
     const { aid: host, name } = this.#platform.members.self();
     const schedule = this.#registry.schedules().find((each) => each.host === host && each.path === path);
     if (schedule === undefined)
       throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, { next: 'Add --every 1d to schedule it.' });
     const ended = this.#registry.whyEnded(schedule);
     if (ended !== null) throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, { next: 'Add --every to become its author.' });
-    if (isDryRun) return;
-    (this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule)).nextAt = 0;
+    const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+    if (isDryRun) return { isRunning: attempts.isRunning };
+    Object.assign(attempts, { nextAt: 0, isRequested: true });
     this.check();
+    return { isRunning: true };
+  }
+
+  /** Whether the schedule alone started the current run, so that nobody reads its result. */
+  isUnattended(where: Location): boolean {
+    const attempts = this.#attempts.get(keyOf(where));
+    return attempts !== undefined && attempts.isRunning && !attempts.isRequested;
   }
 
   /** The command has recorded its own result. */
   reported(where: Location): void {
     const attempts = this.#attempts.get(keyOf(where));
-    if (attempts !== undefined) attempts.hasReported = true;
+    if (attempts !== undefined) Object.assign(attempts, { hasReported: true, isRequested: false });
   }
 
   stop(): void {
@@ -84,7 +94,7 @@ export class Scheduler {
     const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
     const isProven = lastFailure === null && (lastGood?.at ?? 0) >= schedule.author.at;
     const nextAt = isProven ? mono + schedule.everyMs - ageOf(lastGood?.at, wall) : 0;
-    const attempts = { signature: schedule.author.signature, failures: 0, nextAt, stop: undefined, isRunning: false, hasReported: false };
+    const attempts = { signature: schedule.author.signature, failures: 0, nextAt, stop: undefined, isRunning: false, hasReported: false, isRequested: false };
     this.#attempts.set(keyOf(schedule), attempts);
     return attempts;
   }
@@ -101,7 +111,7 @@ export class Scheduler {
     Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
     const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
     if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003')) return;
-    await this.#registry.record(schedule, { failure: { cause, next: 'Check the node with `robonet doctor`.' } });
+    await this.#registry.record(schedule, { failure: { cause, next: 'Check the node with `robonet doctor`.' } }, true);
   }
 
   /** Returns why it failed. */

@@ -41,8 +41,9 @@ export function start(platform: Platform): Service<'backups'> {
       'backups.list': () => registry.list(),
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
       'backups.record': async ({ outcome, ...place }) => {
-        await registry.record(locationOf(place), outcome);
-        scheduler.reported(locationOf(place));
+        const where = locationOf(place);
+        await registry.record(where, outcome, scheduler.isUnattended(where));
+        scheduler.reported(where);
         return null;
       },
       'backups.unknown-versions': async ({ versions }) => {
@@ -76,10 +77,7 @@ export function start(platform: Platform): Service<'backups'> {
       },
     },
     rpc: {
-      'backups.run-here': ({ path, dryRun }) => {
-        scheduler.runNow(path, dryRun);
-        return null;
-      },
+      'backups.run-here': ({ path, dryRun }) => scheduler.runNow(path, dryRun),
     },
     problems: () => registry.list().flatMap((backup) => problemOf(backup, clock.now().wall) ?? []),
     overview: () => overviewOf(registry.list(), clock.now().wall),
