@@ -2,6 +2,7 @@
 import { Packr } from 'msgpackr/index-no-eval';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { packPlain, unpackPlain } from './plain-payload.ts';
 
 const packr = new Packr({
   useRecords: false,
@@ -13,12 +14,12 @@ const packr = new Packr({
 });
 
 export function pack(value: unknown): Uint8Array {
-  return packr.pack(value);
+  return packPlain(value) ?? packr.pack(value);
 }
 
 export function unpack(bytes: Uint8Array): unknown {
   try {
-    return packr.unpack(bytes);
+    return unpackPlain(bytes) ?? packr.unpack(bytes);
   } catch (error) {
     throw new Fault('RN-AGENT-008', `a message from another node is not valid MessagePack: ${messageOf(error).slice(0, 100)}`, { cause: error });
   }

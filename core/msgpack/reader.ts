@@ -6,6 +6,8 @@ import { textOf } from '#core/bytes/bytes.ts';
 
 const UINT32 = 0x1_0000_0000;
 const HIGH_WORD_MAX = 0x20_0000;
+/** Scratch space for decoding floats. */
+const float = new DataView(new ArrayBuffer(8));
 
 /** A text and its UTF-8 bytes. */
 export interface KnownText {
@@ -66,6 +68,27 @@ export class RmpReader {
       return head & 0x0f;
     }
     return head === 0xdc ? this.#sized(2, 0x0f) : undefined;
+  }
+
+  /** The number of entries of a map. */
+  mapHead(): number | undefined {
+    const head = this.#bytes[this.#at];
+    if (head === undefined) return undefined;
+    if (head >= 0x80 && head < 0x90) {
+      this.#at += 1;
+      return head & 0x0f;
+    }
+    return head === 0xde ? this.#sized(2, 0x0f) : undefined;
+  }
+
+  /** Any float64, also one that is an integer or not finite. */
+  float64(): number | undefined {
+    const at = this.#at;
+    if (this.#bytes[at] !== 0xcb || at + 9 > this.#bytes.length) return undefined;
+    float.setInt32(0, wordAt(this.#bytes, at + 1));
+    float.setInt32(4, wordAt(this.#bytes, at + 5));
+    this.#at = at + 9;
+    return float.getFloat64(0);
   }
 
   /** A non-negative integer up to `max`. */

@@ -11,8 +11,7 @@ const INT_BYTES_MAX = 9;
 /** One UTF-16 unit is at most three bytes of UTF-8 (a pair of them four). */
 const UTF8_BYTES_PER_UNIT_MAX = 3;
 /** Scratch space for encoding floats. */
-const floatBytes = new Uint8Array(8);
-const float = new DataView(floatBytes.buffer);
+const float = new DataView(new ArrayBuffer(8));
 
 /**
  * A growing byte buffer with msgpack verbs.
@@ -67,10 +66,15 @@ export class RmpWriter {
   number(value: number): void {
     if (Number.isSafeInteger(value)) return this.int(value);
     assert(Number.isFinite(value), 'numbers in RMP are finite');
+    this.float64(value);
+  }
+
+  float64(value: number): void {
     const at = this.#reserve(9);
     this.#bytes[at] = 0xcb;
     float.setFloat64(0, value);
-    this.#bytes.set(floatBytes, at + 1);
+    writeUint32(this.#bytes, at + 1, float.getInt32(0));
+    writeUint32(this.#bytes, at + 5, float.getInt32(4));
   }
 
   str(value: string): void {
