@@ -39,21 +39,15 @@ if (role === 'server') {
   });
 } else {
   assert(address !== undefined, 'a client is told where its server is');
-  const clients = new Map<number, ClientHandle>();
+  const client = await system.connect(JSON.parse(address));
   process.on('message', (message) => {
-    if (message === 'close') void Promise.all([...clients.values()].map((client) => client.close())).then(() => process.exit(0));
-    else void measure(clients, message as Measure).then((phase) => tell(phase));
+    if (message === 'close') void client.close().then(() => process.exit(0));
+    else void measure(client, message as Measure).then((phase) => tell(phase));
   });
   tell({ ready: true });
 }
 
-async function measure(clients: Map<number, ClientHandle>, wanted: Measure): Promise<Phase> {
-  assert(system !== undefined && address !== undefined, 'checked at start');
-  let client = clients.get(wanted.inFlight);
-  if (client === undefined) {
-    client = await system.connect(JSON.parse(address), wanted.inFlight);
-    clients.set(wanted.inFlight, client);
-  }
+async function measure(client: ClientHandle, wanted: Measure): Promise<Phase> {
   // Made before the clocks start, and collected: what the harness itself costs is nobody's message.
   const objects = made.get(wanted.bytes) ?? payloads(wanted.bytes);
   made.set(wanted.bytes, objects);

@@ -79,9 +79,13 @@ export async function runWire(options: WireOptions): Promise<readonly WireRow[]>
   });
 }
 
-function start(role: string, { name, engineFlags = [] }: WireSystem, address: string): ChildProcess {
+function start(role: string, { name, engineFlags = [], environment }: WireSystem, address: string): ChildProcess {
   const execArgv = [...process.execArgv, ...engineFlags];
-  return fork(new URL('process.ts', import.meta.url), [role, name, address], { execArgv, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  return fork(new URL('process.ts', import.meta.url), [role, name, address], {
+    execArgv,
+    env: { ...process.env, ...environment },
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  });
 }
 
 async function answer<T>(child: ChildProcess): Promise<T> {

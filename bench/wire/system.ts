@@ -21,6 +21,8 @@ export interface WireSystem {
   readonly security: string;
   /** Settings of the engine that the product's own executable has; none where the peer is run as it comes. */
   readonly engineFlags?: readonly string[];
+  /** The same for the variables that its service sets. */
+  readonly environment?: Readonly<Record<string, string>>;
   serve(): Promise<ServerHandle>;
-  connect(address: unknown, inFlight: number): Promise<ClientHandle>;
+  connect(address: unknown): Promise<ClientHandle>;
 }

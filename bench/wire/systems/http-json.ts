@@ -30,9 +30,9 @@ export const httpJson: WireSystem = {
         }),
     };
   },
-  async connect(address, inFlight) {
+  async connect(address) {
     const { port } = address as { port: number };
-    const agent = new Agent({ keepAlive: true, maxSockets: inFlight });
+    const agent = new Agent({ keepAlive: true });
     return {
       call: (payload) =>
         new Promise<Payload>((resolve, reject) => {

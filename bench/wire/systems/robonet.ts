@@ -15,6 +15,7 @@ import { LONG_RUN_FLAGS } from '#agent/runtime/engine-settings.ts';
 import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import { assert } from '#core/errors/assert.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
+import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
 import { ENGINE_FLAGS } from '#scripts/executable/engine-flags.ts';
 import type { Payload } from '../payload.ts';
 import type { WireSystem } from '../system.ts';
@@ -39,15 +40,16 @@ export const robonet: WireSystem = {
   name: 'roboNet',
   security: 'authenticated, encrypted, hash-chained',
   engineFlags: [...ENGINE_FLAGS, ...LONG_RUN_FLAGS],
+  environment: MALLOC_ENVIRONMENT,
   async serve() {
     const { node, close } = await start('server');
     await node.found({ name: 'bench', admission: 'token', trustProfile: 'home' });
     const { token } = await node.invite({ role: 'member', uses: 4, expiresInMs: 600_000, label: null });
     return { address: { token, port: node.port }, close };
   },
-  async connect(address, inFlight) {
+  async connect(address) {
     const { token, port } = address as { token: string; port: number };
-    const { node, host, close } = await start(`client-${String(inFlight)}`);
+    const { node, host, close } = await start('client');
     await node.join({ mode: 'token', token, peers: [`127.0.0.1:${String(port)}`] });
     const server = node.status().nodes.find(({ name }) => name === 'server');
     assert(server !== undefined, 'the founder is a member');
