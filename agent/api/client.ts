@@ -20,6 +20,9 @@ export const SOCKET_PATH = '/run/robonet/agent.sock';
 const READ_BYTES = 512 * 1024;
 const NODE_MS_MAX = 5_000;
 
+/** Shared by all connections, because each read is copied at once. */
+let readBuffer: Buffer | undefined;
+
 export interface ClientOptions extends CallOptions {
   /** 0 waits without limit, which is the default for streams and uploads. */
   readonly timeoutMs?: number;
@@ -148,7 +151,7 @@ async function* exchange(
 
 /** Node's own reads are at most 64 kB; larger ones save CPU time in a download. */
 function connectLocal(path: string): Socket {
-  const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+  const buffer = (readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES));
   const callback = (length: number): boolean => socket.push(Buffer.from(buffer.subarray(0, length)));
   const socket: Socket = connect({ path, onread: { buffer, callback } });
   return socket;
