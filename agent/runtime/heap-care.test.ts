@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { collectAll, HeapCare, type HeapReading } from '#agent/runtime/heap-care.ts';
 
 /** Objects that live long enough to be moved to the old space, and are then dropped. */
@@ -9,36 +9,39 @@ function waste(megabytes: number): void {
   void held;
 }
 
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
 test('what only the start needed is given back', () => {
   const care = new HeapCare();
   waste(32);
   const before = process.memoryUsage();
-  care.look();
+  vi.advanceTimersByTime(10_000);
   care.stop();
   const after = process.memoryUsage();
   expect(before.heapUsed - after.heapUsed).toBeGreaterThan(16 * 1024 * 1024);
   expect(after.heapTotal).toBeLessThan(before.heapTotal);
 });
 
-test('a heap about as small as after the last collection is left alone, and so is a busy agent', () => {
-  let collections = 0;
-  let reading: HeapReading = { heapTotal: 20_000_000, heapUsed: 10_000_000, busyShare: 0.5 };
-  const care = new HeapCare(
-    () => {
-      collections += 1;
-    },
-    () => reading,
-  );
-  care.look();
-  expect(collections).toBe(1);
-  reading = { heapTotal: 13_000_000, heapUsed: 12_000_000, busyShare: 0 };
-  care.look();
-  expect(collections).toBe(1);
-  reading = { heapTotal: 30_000_000, heapUsed: 29_000_000, busyShare: 0.5 };
-  care.look();
-  expect(collections).toBe(1);
-  reading = { heapTotal: 15_000_000, heapUsed: 14_000_000, busyShare: 0.01 };
-  care.look();
+test('large growth is collected as soon as the agent is quiet, and small growth after ten minutes', () => {
+  const collect = vi.fn();
+  let reading: HeapReading = { residentBytes: 80e6, busyShare: 0.5 };
+  const care = new HeapCare(collect, () => reading);
+  const collectionsAfter = (seconds: number, megabytes: number, busyShare: number): number => {
+    collect.mockClear();
+    reading = { residentBytes: megabytes * 1e6, busyShare };
+    vi.advanceTimersByTime(seconds * 1_000);
+    return collect.mock.calls.length;
+  };
+  expect(collectionsAfter(10, 80, 0.5)).toBe(1);
+  expect(collectionsAfter(3_600, 81, 0)).toBe(0);
+  expect(collectionsAfter(3_600, 150, 0.5)).toBe(0);
+  expect(collectionsAfter(20, 150, 0.01)).toBe(1);
+  // The pages are unmapped only now.
+  expect(collectionsAfter(20, 90, 0.01)).toBe(0);
+  expect(collectionsAfter(500, 95, 0.01)).toBe(0);
+  expect(collectionsAfter(100, 95, 0.01)).toBe(1);
+  expect(collectionsAfter(20, 115, 0.01)).toBe(1);
+  expect(collectionsAfter(3_600, 115, 0.01)).toBe(0);
   care.stop();
-  expect(collections).toBe(2);
 });

@@ -1,58 +1,65 @@
 /**
- * Gives memory back that only the start needed. V8 collects its old space when that fills up; the heap of an idle agent
- * never does, and what was garbage a second after the start would stay resident for days.
+ * Returns memory to the system after the start and after heavy work. V8 collects its old space when that fills up. The heap of an idle
+ * agent never does, so garbage would stay resident for days.
  */
-import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { settleEngine } from '#agent/runtime/engine-settings.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
+const MIB = 1024 * 1024;
 /** After the start; founding, joining and the first look at the hardware are over by then. */
 const FIRST_MS = 10 * SECOND;
-const REGULARLY_MS = 10 * MINUTE;
-/** Less than this is not worth a pause of some fifty milliseconds (x86-64; a small board needs five times as long). */
-const WASTE_BYTES_MIN = 4 * 1024 * 1024;
-/** An agent with more to do than this is not made to pause; its heap is in use anyway. */
-const BUSY_SHARE_MAX = 0.05;
+const LOOK_MS = 20 * SECOND;
+/** Growth that is collected at the next look. A collection pauses the agent for some fifty milliseconds, and a small board five times as long. */
+const GROWTH_BYTES_LARGE = 16 * MIB;
+/** Growth that is collected once the last collection is this old. */
+const GROWTH_BYTES_SMALL = 2 * MIB;
+const SMALL_AFTER_MS = 10 * MINUTE;
+/** An agent that uses more of a core than this is not made to pause; its heap is in use anyway. */
+const BUSY_SHARE_MAX = 0.1;
 
-/** What the heap takes of the machine, what of that is in use, and how busy the event loop has been since the last look. */
 export interface HeapReading {
-  readonly heapTotal: number;
-  readonly heapUsed: number;
+  readonly residentBytes: number;
+  /** CPU time since the last reading, as a share of one core. */
   readonly busyShare: number;
 }
 
-/** Invariant: at most one collection per look; none while the agent is busy or the heap about as small as after the last one. */
 export class HeapCare {
   readonly #collect: () => void;
   readonly #read: () => HeapReading;
   readonly #timers: readonly NodeJS.Timeout[];
-  /** Bytes in use right after the last collection; 0 before the first, which is not put off. */
-  #needed = 0;
+  /** The least resident memory since the last collection. V8 unmaps pages some time after it. */
+  #lowestBytes = Infinity;
+  #sinceMs = 0;
 
   constructor(collect = collectAll, read = reader()) {
     this.#collect = collect;
     this.#read = read;
-    this.#timers = [setTimeout(this.#first, FIRST_MS).unref(), setInterval(this.look, REGULARLY_MS).unref()];
+    this.#timers = [setTimeout(this.#first, FIRST_MS).unref(), setInterval(this.#look, LOOK_MS).unref()];
   }
-
-  /** The start is over. */
-  readonly #first = (): void => {
-    settleEngine();
-    this.look();
-  };
-
-  /** Collect when it is worth it. */
-  readonly look = (): void => {
-    const { heapTotal, busyShare } = this.#read();
-    if (heapTotal - this.#needed < WASTE_BYTES_MIN || (this.#needed > 0 && busyShare > BUSY_SHARE_MAX)) return;
-    this.#collect();
-    this.#needed = this.#read().heapUsed;
-  };
 
   stop(): void {
     for (const timer of this.#timers) clearTimeout(timer);
+  }
+
+  readonly #first = (): void => {
+    settleEngine();
+    this.#release();
+  };
+
+  readonly #look = (): void => {
+    const { residentBytes, busyShare } = this.#read();
+    this.#sinceMs += LOOK_MS;
+    this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
+    const growthBytesMin = this.#sinceMs < SMALL_AFTER_MS ? GROWTH_BYTES_LARGE : GROWTH_BYTES_SMALL;
+    if (busyShare <= BUSY_SHARE_MAX && residentBytes - this.#lowestBytes >= growthBytesMin) this.#release();
+  };
+
+  #release(): void {
+    this.#collect();
+    this.#lowestBytes = this.#read().residentBytes;
+    this.#sinceMs = 0;
   }
 }
 
@@ -65,11 +72,12 @@ export function collectAll(): void {
 }
 
 function reader(): () => HeapReading {
-  let last = performance.eventLoopUtilization();
+  let last = { at: performance.now(), cpuMs: 0 };
   return () => {
-    const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, last);
+    const { user, system } = process.cpuUsage();
+    const now = { at: performance.now(), cpuMs: (user + system) / 1_000 };
+    const busyShare = (now.cpuMs - last.cpuMs) / (now.at - last.at);
     last = now;
-    return { ...process.memoryUsage(), busyShare: utilization };
+    return { residentBytes: process.memoryUsage.rss(), busyShare };
   };
 }

@@ -14,7 +14,7 @@ describe('what goes into an executable', () => {
     const settings = seaSettings({ pieces: new Map(), assets: new Map([['a.gz', '/x/a.gz']]), heapMebibytesMax: 96 });
     expect(settings).toMatchObject({
       execArgvExtension: 'none',
-      execArgv: ['--disable-sigusr1', '--v8-pool-size=1', '--no-concurrent-array-buffer-sweeping', '--max-old-space-size=96'],
+      execArgv: ['--disable-sigusr1', '--v8-pool-size=1', '--no-concurrent-array-buffer-sweeping', '--max-semi-space-size=4', '--max-old-space-size=96'],
       assets: { 'a.gz': '/x/a.gz' },
     });
   });
