@@ -1,19 +1,17 @@
-/** `inside.ts TEMPORAL SDK ROUNDS [brief]`, in a network namespace of its own. Both systems keep their state in dist/, which is on the disk. */
+/** `inside.ts ROUNDS [brief]`, in a network namespace of its own. The agents keep their state in dist/, which is on the disk. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Mesh } from '#bench/pools/mesh.ts';
-import { Temporal } from './temporal.ts';
 
-/** The default of Temporal's worker. */
 const CONCURRENCY = 100;
 
-const [, , program = '', sdk = '', rounds = '1', size] = process.argv;
+const [, , rounds = '1', size] = process.argv;
 /** Each run is a chain of empty steps. */
 const LOADS = [size === 'brief' ? { runs: 20, steps: 10 } : { runs: 50, steps: 20 }, { runs: 1, steps: size === 'brief' ? 10 : 50 }];
 const folder = mkdtempSync(resolve('dist/bench-workflows-'));
-const [mesh, temporal] = [new Mesh(folder), new Temporal()];
+const mesh = new Mesh(folder);
 
-async function executeOnRobonet(runs: number, count: number): Promise<void> {
+async function executeChains(runs: number, count: number): Promise<void> {
   const client = mesh.client(0);
   const steps = Array.from(
     { length: count },
@@ -29,24 +27,21 @@ async function executeOnRobonet(runs: number, count: number): Promise<void> {
 }
 
 /** From the first submission until the client has every result. */
-async function rate(execute: typeof executeOnRobonet, runs: number, steps: number): Promise<number> {
+async function rate(runs: number, steps: number): Promise<number> {
   const startedAt = performance.now();
-  await execute(runs, steps);
+  await executeChains(runs, steps);
   return (1_000 * runs * steps) / (performance.now() - startedAt);
 }
 
 try {
-  await Promise.all([mesh.start(), temporal.start(program, sdk, folder)]);
+  await mesh.start();
   mesh.startWorker(1, 'empty', CONCURRENCY, 0);
-  const systems = { robonet: executeOnRobonet, temporal: temporal.execute.bind(temporal) };
   // Warm-up.
-  for (const execute of Object.values(systems)) await (size === 'brief' ? execute(10, 5) : execute(25, 20));
-  const figures = LOADS.map((load) => ({ ...load, robonet: [] as number[], temporal: [] as number[] }));
-  for (let round = 0; round < Number(rounds); round += 1)
-    for (const row of figures) for (const name of ['robonet', 'temporal'] as const) row[name].push(await rate(systems[name], row.runs, row.steps));
+  await (size === 'brief' ? executeChains(10, 5) : executeChains(25, 20));
+  const figures = LOADS.map((load) => ({ ...load, rates: [] as number[] }));
+  for (let round = 0; round < Number(rounds); round += 1) for (const { runs, steps, rates } of figures) rates.push(await rate(runs, steps));
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
-  temporal.stop();
   await mesh.stop();
   rmSync(folder, { recursive: true, force: true });
 }
