@@ -5,6 +5,7 @@ import { generalCommands } from '#agent/runtime/commands.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 import { features } from './features.ts';
+import './option-names.ts';
 
 /** The whole program. */
 export const robonetProgram: ProgramSpec = {

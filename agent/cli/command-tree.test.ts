@@ -52,6 +52,20 @@ test('help takes a command or a subcommand, and corrects a misspelling', async (
   expect(await robonet('help', 'securty')).toMatchObject({ code: 64, err: expect.stringContaining('did you mean security?') });
 });
 
+test.each([
+  ['nosuchcommand --help', "unknown command 'nosuchcommand'"],
+  ['--context home statsu -h', 'did you mean status?'],
+  ['kv putt --help', 'did you mean put?'],
+  ['help kv putt', "unknown command 'putt'"],
+  ['security --help', 'did you mean help security?'],
+])('%s says that there is no such command', async (line, message) => {
+  expect(await robonet(...line.split(' '))).toMatchObject({ code: 64, out: '', err: expect.stringContaining(message) });
+});
+
+test.each(['node attic --help', 'kv put garden/pump --help', 'kv --help put', '--help status', 'help --help'])('%s shows help', async (line) => {
+  expect(await robonet(...line.split(' '))).toMatchObject({ code: 0, out: expect.stringContaining('Usage: robonet') });
+});
+
 test.each(['approve 1234', 'node forget attic', 'store disk /mnt', 'reboot --all', 'file put a /b --all', 'drill kill-leader', 'do reboot'])(
   '%s accepts --yes',
   (line) => {

@@ -10,6 +10,7 @@ import { colonize, undo } from './colonize.ts';
 import { doctor } from './doctor.ts';
 import { imageVerb } from './image.ts';
 import { listEscrow, pullEscrow, showEscrow } from './escrow.ts';
+import './option-names.ts';
 import { agentsOption, inventoryOptions, loginOptions, runOptions, scanOptions, watchOptions } from './options.ts';
 import { scanAndChoose } from './scan.ts';
 import { hostsOf } from './targets.ts';

@@ -43,8 +43,8 @@ export async function watchLan(invocation: Invocation, context: VerbContext, ben
 /** A password would be revealed to every machine that appears, or that takes an invited one's name. A key is not. */
 function refusePasswords(invocation: Invocation): void {
   const given =
-    ['passwordFile', 'sudoPasswordFile'].some((name) => invocation.text(name) !== undefined) ||
-    ['askPassword', 'askSudoPassword'].some((name) => invocation.flag(name)) ||
+    (['passwordFile', 'sudoPasswordFile'] as const).some((name) => invocation.text(name) !== undefined) ||
+    (['askPassword', 'askSudoPassword'] as const).some((name) => invocation.flag(name)) ||
     hostsOf(invocation).some(({ passwordFile, sudoPasswordFile }) => passwordFile !== null || sudoPasswordFile !== null);
   if (given && (invocation.flag('acceptNew') || invocation.text('hostKeys') === 'accept-new'))
     throw new Fault('RN-CLI-001', 'with --watch and --accept-new, the password would be sent to every machine that appears', {

@@ -8,7 +8,11 @@ import { rolloutOptions } from './options.ts';
 const keyArgument = { form: '<key>', text: 'a setting such as log_level, or a map entry such as folders.clips' };
 const nodeOption: OptionSpec = { flags: '--node <node>', text: 'only this node', complete: nodeNames };
 const changeOptions = [...rolloutOptions, reasonOption, dryRunOption];
-const layerOptions = [nodeOption, { flags: '--label <key=value>', text: 'all nodes with this label', conflicts: ['node'] }, ...changeOptions];
+const layerOptions: readonly OptionSpec[] = [
+  nodeOption,
+  { flags: '--label <key=value>', text: 'all nodes with this label', conflicts: ['node'] },
+  ...changeOptions,
+];
 const exits: NonNullable<VerbSpec['exits']> = [
   agentSilent,
   notApproved,

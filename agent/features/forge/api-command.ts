@@ -7,7 +7,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { localUser } from './command-input.ts';
 import { ENDPOINT_PORT } from './names.ts';
 
-const LISTEN_OPTIONS = ['listen', 'tls', 'tlsCert', 'tlsKey'];
+const LISTEN_OPTIONS = ['listen', 'tls', 'tlsCert', 'tlsKey'] as const;
 
 export async function api(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

@@ -26,7 +26,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const client = clientFor(invocation);
   const command = invocation.arguments.map(withoutPositions);
-  const words = [...command, ...['transferfile', 'return', 'trc'].flatMap((option) => invocation.texts(option).map(withoutPositions))];
+  const words = [...command, ...(['transferfile', 'return', 'trc'] as const).flatMap((option) => invocation.texts(option).map(withoutPositions))];
   output.note(...checkReplacements(words));
   checkTemplate(command);
   requirePipedInput('seq 10 | robonet map -- factor {}');

@@ -29,7 +29,7 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
     return;
   }
   const wanted = listenSettings(invocation, S3_PORT);
-  const isGiven = ['listen', 'tls', 'tlsCert'].some((name) => invocation.value(name) !== undefined) || wanted.allowedHosts.length > 0;
+  const isGiven = (['listen', 'tls', 'tlsCert'] as const).some((name) => invocation.value(name) !== undefined) || wanted.allowedHosts.length > 0;
   if (isDryRun) {
     const isKept = !isGiven && (await client.call('s3.status', {}, { signal })).enabled;
     const endpoint = isKept ? 'leave the S3 endpoint as it is' : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;

@@ -11,7 +11,7 @@ import { collect, type Collected, endNow } from '#agent/features/tasks/replay.ts
 import { type LocalFile, sendInput } from '#agent/features/tasks/task-input.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -49,7 +49,7 @@ interface Progress {
 
 /** `--canary`, `--batch` and `--max-failed`. */
 export function careOf(invocation: Invocation): Care {
-  const share = (name: string): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
+  const share = (name: OptionName): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
   return { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
 }
 

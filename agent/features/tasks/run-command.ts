@@ -72,7 +72,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
       care: careOf(invocation),
     });
   }
-  const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' }).filter(
+  const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' } as const).filter(
     ([, name]) => invocation.value(name) !== undefined,
   );
   if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} needs --all`);

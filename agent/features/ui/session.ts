@@ -5,7 +5,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { Invocation } from '#core/node/command-line/invocation.ts';
+import { Invocation, type OptionValues } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatPublicKey, loadOperatorKey } from '#mesh/driver/operator-key.ts';
 import { readContexts } from '#mesh/driver/operator/contexts.ts';
@@ -79,7 +79,7 @@ export class Session {
   }
 
   /** Runs a command's own code against this mesh. */
-  async runCommand(words: readonly string[], options: Readonly<Record<string, unknown>>, run: (invocation: Invocation) => Promise<unknown>): Promise<void> {
+  async runCommand(words: readonly string[], options: OptionValues, run: (invocation: Invocation) => Promise<unknown>): Promise<void> {
     const invocation = new Invocation(words, { ...options, ...this.#target }, this.context.env);
     try {
       await run(invocation);

@@ -1,6 +1,18 @@
 /** One parsed command line: typed access to its arguments and options. Asking for what the verb does not declare is our bug. */
 import { assert } from '#core/errors/assert.ts';
 
+/**
+ * The declared options, by the kind of their value. Each program adds its own in a generated `option-names.ts`, so a misspelt name is a type error.
+ * After adding an option, run `node scripts/documents.ts`.
+ */
+export interface FlagOptions {}
+export interface TextOptions {}
+export interface ParsedOptions {}
+export interface ListOptions {}
+
+export type OptionName = keyof (FlagOptions & TextOptions & ParsedOptions & ListOptions);
+export type OptionValues = Readonly<Partial<Record<OptionName, unknown>>>;
+
 /** Option names are the camel-case form of the long flag: `--dry-run` is `dryRun`, `--no-start` is `start` (true by default). */
 export class Invocation {
   /** All positional arguments in order, a variadic one flattened. */
@@ -8,7 +20,7 @@ export class Invocation {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly #options: ReadonlyMap<string, unknown>;
 
-  constructor(positional: readonly unknown[], options: Readonly<Record<string, unknown>>, env: Invocation['env'] = {}) {
+  constructor(positional: readonly unknown[], options: OptionValues, env: Invocation['env'] = {}) {
     this.env = env;
     this.arguments = positional.flat().filter((value) => typeof value === 'string');
     this.#options = new Map(Object.entries(options));
@@ -23,24 +35,24 @@ export class Invocation {
     return this.arguments[index];
   }
 
-  flag(name: string): boolean {
+  flag(name: keyof FlagOptions): boolean {
     return this.#options.get(name) === true;
   }
 
-  text(name: string): string | undefined {
+  text(name: keyof (TextOptions & ParsedOptions)): string | undefined {
     const value = this.#options.get(name);
     assert(value === undefined || typeof value === 'string', `option ${name} holds a text`);
     return value;
   }
 
-  number(name: string): number | undefined {
+  number(name: keyof ParsedOptions): number | undefined {
     const value = this.#options.get(name);
     assert(value === undefined || typeof value === 'number', `option ${name} holds a number`);
     return value;
   }
 
   /** Values of a repeatable or variadic option. */
-  texts(name: string): readonly string[] {
+  texts(name: keyof ListOptions): readonly string[] {
     const value = this.#options.get(name);
     if (value === undefined) return [];
     assert(Array.isArray(value), `option ${name} holds a list`);
@@ -48,7 +60,7 @@ export class Invocation {
   }
 
   /** The value an option's `parse` produced; the verb knows its type and checks it. */
-  value(name: string): unknown {
+  value(name: OptionName): unknown {
     return this.#options.get(name);
   }
 }

@@ -1,5 +1,5 @@
 /** Converts commander's errors to faults, with a suggestion and a pointer to the help. */
-import type { Command } from 'commander';
+import { type Command, CommanderError } from 'commander';
 import { Fault } from '#core/errors/fault.ts';
 import { knownWords, ParseStop } from '#core/node/command-line/build.ts';
 import type { ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
@@ -11,12 +11,15 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
     if (error instanceof Error) throw error;
     throw new Error(String(error));
   }
-  const { stop, command } = error;
+  const { command } = error;
+  const stop = unknownBeforeHelp(error, spec) ?? error.stop;
   if (stop.exitCode === 0 || stop.code === 'commander.help') return undefined;
   const [sentence = stop.message, own] = stop.message.replace(/^error: (command-argument value )?/, '').split('\n');
   // Completion has a parser of its own, below the program's name.
   const path = argv[0] === 'completion' ? `${pathOf(command)} completion` : pathOf(command);
-  const suggestion = suggestionFor(stop.code, sentence, command, argv) ?? /\(Did you mean (?:one of )?([^?]+)\?\)/.exec(own ?? '')?.[1];
+  const topic = command.parent === null && stop.code === 'commander.unknownCommand' ? spec.topics?.find(({ name }) => name === command.args[0]) : undefined;
+  const suggestion =
+    (topic && `help ${topic.name}`) ?? suggestionFor(stop.code, sentence, command, argv) ?? /\(Did you mean (?:one of )?([^?]+)\?\)/.exec(own ?? '')?.[1];
   const isForOthers = stop.code === 'commander.unknownOption' && takesForeign(verbAt(spec, command));
   const reading = `${isForOthers ? 'put -- in front of the command, or ' : ''}run \`${path} --help\``;
   const known =
@@ -29,6 +32,15 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
     next: suggestion === undefined ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for usage${known}.` : `Try ${suggestion}, or ${reading}.`,
     cause: spec.name,
   });
+}
+
+/** For `nosuchcommand --help`, commander shows the help of the parent instead of an error. */
+function unknownBeforeHelp({ stop, command }: ParseStop, spec: ProgramSpec): CommanderError | undefined {
+  const [word = '-'] = command.args;
+  if (stop.code !== 'commander.helpDisplayed' || word.startsWith('-')) return undefined;
+  const verb = verbAt(spec, command);
+  const isGroup = verb?.verbs !== undefined && (verb.arguments ?? []).length === 0;
+  return isGroup ? new CommanderError(1, 'commander.unknownCommand', `unknown command '${word}'`) : undefined;
 }
 
 function suggestionFor(code: string, sentence: string, command: Command, argv: readonly string[]): string | undefined {

@@ -3,7 +3,7 @@
  * text and shell completion, so that they cannot disagree.
  */
 import type { ExitCode } from '#core/errors/exit-codes.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
 
@@ -35,7 +35,7 @@ export interface OptionSpec {
   readonly hidden?: boolean;
   readonly topic?: string;
   /** Camel-case names of options that may not be given together with this one. */
-  readonly conflicts?: readonly string[];
+  readonly conflicts?: readonly OptionName[];
   /** Values for shell completion, as of an argument. */
   readonly complete?: () => Promise<readonly string[]>;
 }
