@@ -1,8 +1,9 @@
-/** npm runs this for `npm pack` and for an installation from git. The package's two commands are the executables for this machine's processor. */
+/** npm runs this for `npm pack` and for an installation from git. The package holds the executables for this machine's processor, and the API client. */
 import { copyFile, mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { writeNotices } from '#scripts/executable/materials.ts';
 import { buildRelease } from '#scripts/executable/release.ts';
+import { writeClient } from '#scripts/packages/npm-client.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist');
@@ -20,4 +21,5 @@ await buildRelease({
 await rm(folder, { recursive: true, force: true });
 await mkdir(folder);
 for (const name of ['robonet', 'provision']) await copyFile(join(output, `${name}-linux-${architecture}`), join(folder, name));
+await writeClient(root, folder);
 await writeNotices({ ...sources, output: folder });

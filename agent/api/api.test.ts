@@ -1,8 +1,10 @@
+import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiHandlers } from '#agent/platform/contract.ts';
@@ -39,6 +41,10 @@ const handlers: Partial<ApiHandlers> = {
     throw new TypeError('a bug');
   },
   events: () => [],
+  async *'objects.get'() {
+    yield Buffer.from('first half');
+    refuse();
+  },
   ping: () => new Promise(() => undefined),
   tasks: () => [],
   'heal-report': () => ({ report: null }),
@@ -78,6 +84,14 @@ describe('the local API', () => {
       next: 'Look again.',
       exit: 65,
     });
+    await server.close();
+  });
+
+  it('lets curl notice an error in the middle of a stream', async () => {
+    const { server, path } = await serve();
+    const curl = (...words) => promisify(execFile)('curl', ['--unix-socket', path, '-d', '{"name":"a"}', 'http://agent/v1/objects.get', ...words]);
+    await expect(curl('-H', 'robonet-stream-errors: abort')).rejects.toMatchObject({ code: 18, stdout: 'first half' });
+    expect((await curl('--dump-header', '-')).stdout).toContain('robonet-error: ');
     await server.close();
   });
 

@@ -2,7 +2,7 @@
  * The command line's side of the local API: typed calls over the UNIX socket or an operator's connection; what went wrong in the agent arrives as the
  * same fault it was there. Never touches the agent's state itself.
  */
-import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
+import { type Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
@@ -63,7 +63,7 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
 export function createClient(path: string, connect?: () => Promise<Endpoint | undefined>, sessions?: SessionSource): AgentClient {
   let endpoint: Promise<Endpoint | undefined> | undefined;
   const remote = async (): Promise<Endpoint | undefined> => (endpoint ??= connect?.());
-  const nodeOf = async (): Promise<string> => String((await Array.fromAsync(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })))[0]);
+  const nodeOf = async (): Promise<string> => String(await only(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })));
   const target = { path, remote, session: async () => sessions?.(nodeOf) };
   const origins = new Map<string, SentCall>();
   let hasChanged = false;
@@ -71,16 +71,22 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
   const call = async (method: string, input: unknown, options: ClientOptions = {}): Promise<unknown> => {
     let isWrite = false;
     const timeoutMs = options.body === undefined ? ANSWER_MS_MAX : 0;
-    for await (const result of exchange(target, `/v1/${method}`, input, { timeoutMs, ...options }, () => (isWrite = true))) {
-      const id = (result as { request?: unknown } | null)?.request;
-      if (typeof id === 'string') origins.set(id, { method, input });
-      else hasChanged ||= isWrite && !Object.values(input ?? {}).some((value) => typeof value === 'string' && origins.has(value));
-      return result;
-    }
-    throw new Fault('RN-AGENT-009', "the agent's response is empty");
+    const onSuccess = (headers: IncomingHttpHeaders): void => {
+      isWrite = WRITE_HEADER in headers;
+      if (Object.values(STREAM_TYPES).some((type) => type === headers['content-type']))
+        throw new Fault('RN-AGENT-008', `${method} is a streaming method`, {
+          effect: 'The call was begun, then cancelled.',
+          next: 'Use `stream` instead of `call`.',
+        });
+    };
+    const result = await only(exchange(target, `/v1/${method}`, input, { timeoutMs, ...options }, onSuccess));
+    const id = (result as { request?: unknown } | null)?.request;
+    if (typeof id === 'string') origins.set(id, { method, input });
+    else hasChanged ||= isWrite && !Object.values(input ?? {}).some((value) => typeof value === 'string' && origins.has(value));
+    return result;
   };
   const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> =>
-    exchange(target, `/v1/${method}`, input, options, noteChange);
+    exchange(target, `/v1/${method}`, input, options, (headers) => (hasChanged ||= WRITE_HEADER in headers));
   return {
     // The agent's contracts give these results their types.
     ...({ call, stream } as ApiCaller<ClientOptions>),
@@ -88,7 +94,7 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
     remote,
     async checkRole(method, signal) {
       try {
-        if ((await remote()) !== undefined) await Array.fromAsync(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
+        if ((await remote()) !== undefined) await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
       } catch (error) {
         // An older agent cannot tell.
         if (!isFault(error, 'RN-AGENT-008')) throw error;
@@ -103,13 +109,18 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
   };
 }
 
+async function only(results: AsyncIterable<unknown>): Promise<unknown> {
+  for await (const result of results) return result;
+  throw new Fault('RN-AGENT-009', "the agent's response is empty");
+}
+
 /** Yields the one result of a plain method, or each item of a streaming one. Without input it is a GET. */
 async function* exchange(
   target: Pick<AgentClient, 'path' | 'remote'> & { session?(): Promise<string | undefined> },
   url: string,
   input: unknown,
   { timeoutMs = 0, signal, body }: ClientOptions,
-  onWrite?: () => void,
+  onSuccess?: (headers: IncomingHttpHeaders) => void,
 ): AsyncIterable<unknown> {
   const remote = await target.remote();
   const wasAborted = signal?.aborted === true;
@@ -136,7 +147,7 @@ async function* exchange(
   else upload(body, sent).catch(fail);
   try {
     const response = await responded;
-    if (response.statusCode === 200 && WRITE_HEADER in response.headers) onWrite?.();
+    if (response.statusCode === 200) onSuccess?.(response.headers);
     yield* readResponse(response);
   } catch (error) {
     if (failure !== undefined || isFault(error)) throw failure ?? error;

@@ -17,6 +17,9 @@ export const WRITE_HEADER = 'robonet-write';
 /** The trailer that carries an error, as base64url JSON, once a streamed response has begun. */
 export const ERROR_TRAILER = 'robonet-error';
 
+/** With the value `abort`, such an error leaves the response incomplete instead, for clients that cannot read trailers. */
+export const STREAM_ERRORS_HEADER = 'robonet-stream-errors';
+
 export const STREAM_TYPES = { items: 'application/x-ndjson', bytes: 'application/octet-stream' } as const;
 
 export function encodeField(value: unknown): string {

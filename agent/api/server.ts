@@ -16,7 +16,7 @@ import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
-import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
+import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_ERRORS_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
 import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
 
@@ -176,7 +176,8 @@ function answerError(response: ServerResponse, error: unknown): void {
   const report = errorReport(error);
   if (response.headersSent) {
     response.addTrailers({ [ERROR_TRAILER]: encodeField(report) });
-    response.end();
+    if (response.req.headers[STREAM_ERRORS_HEADER] === 'abort') response.socket?.end();
+    else response.end();
     return;
   }
   send(response, report.exit === EXIT.usage ? 400 : report.exit === EXIT.notPermitted ? 403 : 500, { v: API_VERSION, error: report });

@@ -15,12 +15,14 @@ export type Risk = 'read' | 'write' | 'high';
 export interface ApiMethodSpec {
   readonly summary: string;
   readonly input: z.ZodType;
-  /** Not validated at run time, so `z.custom<T>()` is enough. With `streams`, the type of one item. */
+  /** Not validated at run time. For a `z.custom<T>()`, the feature's `documents.ts` has the schema. With `streams`, the type of one item. */
   readonly output: z.ZodType;
   readonly role: Role;
   readonly risk: Risk;
   /** The response is a sequence of JSON items, or of raw bytes (`output: z.custom<Uint8Array>()`). */
   readonly streams?: 'items' | 'bytes';
+  /** The handler reads the request's `body`. */
+  readonly upload?: true;
 }
 
 /** A method that members call on each other. Both ends validate; use `z.object`, which ignores fields added by newer agents. */
@@ -103,7 +105,7 @@ export type Declared<Section extends keyof Contract> = Intersection<
   { [Name in keyof Contracts]: Contracts[Name] extends Record<Section, infer Specs> ? Specs : never }[keyof Contracts]
 >;
 
-type Immutable<Value> = Value extends string | number | Uint8Array
+export type Immutable<Value> = Value extends string | number | Uint8Array
   ? Value
   : Value extends readonly (infer Item)[]
     ? Item[] extends Value

@@ -64,8 +64,8 @@ export interface Feature {
   readonly exports?: readonly string[];
   readonly commands?: (features: readonly Feature[]) => readonly CommandGroup[];
   readonly contract?: () => Promise<{ readonly contract: Contract }>;
-  /** Schemas of what its commands print with `--json`; loaded only by tests and the reference generator. */
-  readonly documents?: () => Promise<{ readonly documents: Readonly<Record<string, z.ZodType>> }>;
+  /** Schemas of what its commands print with `--json`, and of API outputs that the contract only types; loaded only by tests and the reference generator. */
+  readonly documents?: () => Promise<{ readonly documents: Readonly<Record<string, z.ZodType>>; readonly outputs?: Readonly<Record<string, z.ZodType>> }>;
   /** Phrases for `robonet do`, voice and the web console. */
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
   /** Its pages in `robonet ui`; loaded only by that command. */

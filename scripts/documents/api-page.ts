@@ -10,11 +10,9 @@ export async function apiPage(): Promise<string> {
     '',
     GENERATED,
     '',
-    'The agent serves HTTP on its UNIX socket. Each method is `POST /v1/METHOD` with a JSON body, and answers `{ v, result }` or `{ v, error }`.',
+    'The [guide](../guides/api.md) has examples in curl, TypeScript and Python. [openapi.json](openapi.json) has the types, defaults and outputs.',
     '',
-    '```sh',
-    "curl --unix-socket /run/robonet/agent.sock -d '{}' http://agent/v1/status",
-    '```',
+    'The agent serves HTTP on its UNIX socket. Each method is `POST /v1/METHOD` with a JSON body, and answers `{ v, result }` or `{ v, error }`.',
     '',
     'A streaming method answers with one JSON item per line, or with raw bytes. An error after the first item comes as base64url JSON in the `robonet-error`',
     'trailer. To upload raw bytes, send the input as base64url JSON in the `robonet-input` header. `GET /v1/events` streams events.',
@@ -25,9 +23,9 @@ export async function apiPage(): Promise<string> {
   for (const feature of features) {
     const { api, rpc, streams: channels, topics, operations } = await contractOf(feature);
     if (api === undefined && rpc === undefined) continue;
-    const methods = Object.entries(api ?? {}).map(([name, { summary, streams, input, role, risk }]) => [
+    const methods = Object.entries(api ?? {}).map(([name, { summary, streams, upload, input, role, risk }]) => [
       `\`${name}\``,
-      streams === undefined ? summary : `${summary} Streams ${streams}.`,
+      [summary, ...(upload ? ['Takes an upload.'] : []), ...(streams === undefined ? [] : [`Streams ${streams}.`])].join(' '),
       fieldsOf(input),
       role,
       risk,

@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { root } from '#test/bin/executables.ts';
+import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'robonet-npm-'));
 const checkout = join(folder, 'checkout');
@@ -21,14 +22,26 @@ const run = async (cwd: string, program: string, ...words: string[]) => (await p
 const provisionFrom = (prefix: string, bin: string) =>
   run(root, process.execPath, 'scripts/lab-shell.ts', '--', process.execPath, 'test/lan/stage/provision-from-prefix.ts', prefix, bin);
 
+let packed: Promise<string> | undefined;
+const tarball = () => (packed ??= run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder).then((name) => join(folder, name.trim())));
+
 beforeAll(() => run(folder, 'git', 'clone', '--quiet', root, checkout));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test('a tarball from npm pack installs commands that provision a host', { timeout: 900_000 }, async () => {
   const prefix = join(folder, 'global');
-  const tarball = (await run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder)).trim();
-  await run(folder, 'npm', 'install', '--global', '--prefix', prefix, join(folder, tarball));
+  await run(folder, 'npm', 'install', '--global', '--prefix', prefix, await tarball());
   expect(await provisionFrom(prefix, 'bin')).toMatch(/^attic +\S+ +online/m);
+});
+
+test('a project that installs the tarball runs the examples of the API guide', { timeout: 900_000 }, async () => {
+  const project = join(folder, 'program');
+  mkdirSync(project);
+  await run(project, 'npm', 'init', '--yes');
+  await run(project, 'npm', 'install', await tarball());
+  const agent = await startOperatedAgent();
+  onTestFinished(agent.remove);
+  await followApiGuide(project, agent);
 });
 
 test('npm install from git installs commands that provision a host', { timeout: 900_000 }, async () => {

@@ -13,6 +13,7 @@ import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { createMemoryNetwork, type MemoryNetwork } from '#mesh/transport/memory.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { vi } from 'vitest';
+import { withCheckedOutputs } from './checked-outputs.ts';
 import { runRobonet } from './command-line.ts';
 
 interface Options {
@@ -69,11 +70,14 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, host: str
   };
 }
 
-/** The first agent creates the mesh; the others join it as verified members. */
+/** The first agent creates the mesh; the others join it as verified members. `stop` fails if an API method returned what its schema does not describe. */
 export async function startAgents(names: readonly string[], options: Options = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'agents-'));
   const network = createMemoryNetwork();
-  const agents = names.map((name, index) => agentIn(folder, network, name, `127.0.1.${index + 1}`, options));
+  const mismatches = new Set<string>();
+  const isChecked = (feature: Feature) => process.env['VITEST'] !== undefined && builtIn.includes(feature);
+  const features = (options.features ?? builtIn).map((feature) => (isChecked(feature) ? withCheckedOutputs(feature, mismatches) : feature));
+  const agents = names.map((name, index) => agentIn(folder, network, name, `127.0.1.${index + 1}`, { ...options, features }));
   for (const agent of agents) await agent.start();
   const [founder, ...others] = agents;
   const created = await founder!.robonet(['init', 'home']);
@@ -100,6 +104,7 @@ export async function startAgents(names: readonly string[], options: Options = {
     stop: async () => {
       await Promise.all(agents.map((agent) => agent.stop()));
       rmSync(folder, { recursive: true, force: true });
+      if (mismatches.size > 0) throw new Error([...mismatches].join('\n'));
     },
   };
 }

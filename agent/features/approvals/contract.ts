@@ -100,7 +100,7 @@ export const contract = {
       summary: 'Run a high-risk command that changes nothing.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax), reason: approvalReason }),
+      input: z.strictObject({ nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax), reason: approvalReason.default('') }),
       output: z.custom<Ordered<null>>(),
     },
     'set-admission': {
@@ -121,7 +121,7 @@ export const contract = {
       summary: 'Approve or deny a waiting request at this node.',
       role: 'local',
       risk: 'write',
-      input: z.strictObject({ request: requestNumber, approves: z.boolean(), reason: approvalReason }),
+      input: z.strictObject({ request: requestNumber, approves: z.boolean(), reason: approvalReason.default('') }),
       output: z.custom<CommandView>(),
     },
     policy: {

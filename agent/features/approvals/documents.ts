@@ -1,7 +1,8 @@
-/** What the approvals commands print with `--json`. */
+/** What the approvals commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
-import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
+import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
+import { count, documentOf, fieldsOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { command, risk } from '#agent/platform/documents/waiting.ts';
 
 const operator = z.strictObject({ name: text, role: z.enum(['admin', 'user', 'viewer']), key: text.describe('the public key') });
@@ -47,3 +48,28 @@ export const documents = {
     commands: z.array(command).describe('oldest first'),
   }).describe('`audit`'),
 } as const;
+
+export const outputs = defineOutputs({
+  'approvals.preview': z.strictObject({
+    what: text,
+    needed: count.describe('approvals needed'),
+    voters: count,
+    needsPerson: flag.describe('an admin must sign it, or a person must approve it on another voter'),
+    admins: count.optional().describe('how many admins must sign, if more than one'),
+    waitingFor: text.nullable().describe('what it would wait for after approval'),
+  }),
+  'approvals.request': z.strictObject({ request: text }),
+  'approvals.entry': z.strictObject({ entry: text }),
+  'approvals.endorse': z.null(),
+  'approvals.cancel': z.null(),
+  'approvals.operators': z.array(operator),
+  'approvals.add-operator': requested(z.unknown()),
+  'approvals.revoke-operator': requested(z.unknown()),
+  drill: requested(z.null()),
+  'set-admission': requested(z.null()),
+  'set-quorum': requested(z.null()),
+  answer: command,
+  policy: fieldsOf(documents.policy),
+  request: command,
+  log: z.array(text),
+});

@@ -1,5 +1,6 @@
-/** What the backup commands print with `--json`. `store backup` itself prints `store-transfer`. */
+/** What the backup commands print with `--json`, and what the API returns. `store backup` itself prints `store-transfer`. */
 import * as z from 'zod';
+import { defineOutputs, requestId } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, wall } from '#agent/platform/documents/shared.ts';
 import { destination } from './contract.ts';
 
@@ -21,3 +22,7 @@ export const documents = {
     '`store backups FOLDER`',
   ),
 } as const;
+
+const requested = z.strictObject({ request: requestId });
+
+export const outputs = defineOutputs({ 'backups.schedule': requested, 'backups.forget': requested });

@@ -77,7 +77,7 @@ const changeRequest = z.strictObject({
     .optional(),
   /** Refuse unless the change would get this version. */
   ifVersion: z.int().optional(),
-  by: z.string().min(1).max(100),
+  by: z.string().min(1).max(100).default('a local user'),
   reason: z.string().max(160).default(''),
   dryRun: z.boolean().default(false),
 });

@@ -67,7 +67,7 @@ export const contract = {
       input: z.strictObject({
         site: z.string().min(1).max(64),
         job: z.string().regex(JOB_NAME),
-        command: z.array(z.string()).max(TASK_LIMITS.wordsMax),
+        command: z.array(z.string()).max(TASK_LIMITS.wordsMax).default([]),
       }),
       output: z.custom<{ readonly id: string }>(),
     },

@@ -1,6 +1,7 @@
-/** What the federation commands print with `--json`. */
+/** What the federation commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { aid, count, documentOf, fingerprint, flag, level, millis, text, wall } from '#agent/platform/documents/shared.ts';
+import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
+import { aid, count, documentOf, fieldsOf, fingerprint, flag, level, millis, text, wall } from '#agent/platform/documents/shared.ts';
 
 const siteCapability = z
   .strictObject({ cores: count, memoryBytes: count, storageBytes: count, gpus: count, skills: z.array(text) })
@@ -74,3 +75,13 @@ export const documents = {
   }).describe('`federation add`, `allow`, `remove`'),
   'federation-result': documentOf('federation-result', { request: askedSite }).describe('`federation run`, `federation result`'),
 } as const;
+
+export const outputs = defineOutputs({
+  federation: fieldsOf(documents.federation),
+  'federation-card': fieldsOf(documents['federation-card']),
+  'federation-read': documents.federation.shape.sites.element.pick({ aid: true, fingerprint: true, name: true, doors: true }),
+  'federation-add': requested(z.null()),
+  'federation-remove': requested(z.null()),
+  'federation-run': z.strictObject({ id: text.describe('for `federation-result`') }),
+  'federation-result': askedSite,
+});

@@ -7,6 +7,7 @@ import { FILE_LIMITS } from './limits.ts';
 import type { Transfers } from './transfers.ts';
 
 const filePath = z.string().min(1).max(FILE_LIMITS.pathCharactersMax);
+const offset = z.int().min(0).default(0);
 const range = { path: filePath, offset: z.int().min(0), version: z.string().max(200) };
 const upload = { digest: z.string().regex(/^[0-9a-f]{64}$/), size: z.int().min(0), offset: z.int().min(0) };
 
@@ -47,7 +48,7 @@ export const contract = {
       summary: 'Expand a path or wildcard on a node.',
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference, ...listing }),
+      input: z.strictObject({ node: nodeReference, ...listing, recursive: listing.recursive.default(false) }),
       output: entry,
       streams: 'items',
     },
@@ -62,7 +63,7 @@ export const contract = {
       summary: 'Stream one version of a file from a node.',
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference, ...range }),
+      input: z.strictObject({ node: nodeReference, ...range, offset }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
     },
@@ -70,6 +71,7 @@ export const contract = {
       summary: 'Append the request body to a file that awaits approval; returns its length.',
       role: 'admin',
       risk: 'write',
+      upload: true,
       input: z.strictObject({ node: nodeReference, ...upload }),
       output: z.custom<{ readonly length: number }>(),
     },
@@ -77,7 +79,7 @@ export const contract = {
       summary: 'Read part of a file on a node, as base64.',
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference, path: filePath, offset: z.int().min(0) }),
+      input: z.strictObject({ node: nodeReference, path: filePath, offset }),
       output: z.custom<{ readonly size: number; readonly version: string; readonly data: string }>(),
     },
     'file-digest': {

@@ -1,5 +1,6 @@
-/** What the files commands print with `--json`. */
+/** What the files commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
@@ -13,3 +14,13 @@ export const documents = {
     '`file get`',
   ),
 } as const;
+
+const version = text.describe('changes when the file does');
+
+export const outputs = defineOutputs({
+  'files.stat': z.strictObject({ size: count, version }),
+  'files.upload': z.strictObject({ length: count }),
+  'file-read': z.strictObject({ size: count, version, data: text.describe('base64') }),
+  'file-digest': z.strictObject({ digest: text, version }),
+  'file-bring': z.strictObject({ there: count.describe('bytes that the node has so far') }),
+});

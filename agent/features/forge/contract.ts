@@ -181,6 +181,7 @@ export const contract = {
       summary: 'Answer prompts on a worker pool, in input order. The body has one JSON string per line. The same id resumes a batch.',
       role: 'user',
       risk: 'write',
+      upload: true,
       input: z.strictObject({ id: z.string().regex(/^[0-9a-f]{8}$/), ...question.omit({ prompt: true, private: true }).shape }),
       output: batchItem,
       streams: 'items',

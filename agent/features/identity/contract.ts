@@ -46,10 +46,10 @@ export const contract = {
       role: 'local',
       risk: 'write',
       input: z.strictObject({
-        nextKey: z.string().min(1).max(NEXT_KEY_CHARACTERS_MAX).nullable(),
-        recovery: z.boolean(),
-        document: z.string().min(2).max(IDENTITY_DOCUMENT_CHARACTERS_MAX).nullable(),
-        dryRun: z.boolean(),
+        nextKey: z.string().min(1).max(NEXT_KEY_CHARACTERS_MAX).nullable().default(null),
+        recovery: z.boolean().default(false),
+        document: z.string().min(2).max(IDENTITY_DOCUMENT_CHARACTERS_MAX).nullable().default(null),
+        dryRun: z.boolean().default(false),
       }),
       output: z.custom<{ readonly rotation: number; readonly aid: string }>(),
     },
@@ -57,7 +57,7 @@ export const contract = {
       summary: 'The public document of an identity.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference.nullable() }),
+      input: z.strictObject({ node: nodeReference.nullable().default(null) }),
       output: z.custom<IdentityDocument>(),
     },
     'export-next-key': {

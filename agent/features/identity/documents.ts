@@ -1,7 +1,8 @@
-/** What the identity commands print with `--json`. */
+/** What the identity commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
 import { closed } from '#agent/platform/documents/mesh.ts';
-import { aid, count, documentOf, fingerprint, flag, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { defineOutputs, namedIdentity, requested } from '#agent/platform/documents/outputs.ts';
+import { aid, count, documentOf, fieldsOf, fingerprint, flag, name, text, wall } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
   barred: documentOf('barred', { node: z.strictObject({ aid, fingerprint, name }), reason: text }).describe('`node bar`'),
@@ -55,3 +56,13 @@ export const documents = {
     ])
     .describe('`identity export-next FILE`, `identity forget-next`'),
 } as const;
+
+export const outputs = defineOutputs({
+  identity: fieldsOf(documents.identity),
+  rotate: fieldsOf(documents.rotation).omit({ recovered: true }),
+  'identity-document': documents['robonet-identity'],
+  'export-next-key': documents['robonet-identity'],
+  bar: requested(namedIdentity),
+  unbar: requested(namedIdentity),
+  settle: requested(z.unknown()),
+});

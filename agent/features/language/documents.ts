@@ -1,5 +1,6 @@
-/** What the language commands print with `--json`. */
+/** What the language commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { defineOutputs, requestId } from '#agent/platform/documents/outputs.ts';
 import { answerRows, found, steps } from '#agent/platform/documents/results.ts';
 import { count, documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 
@@ -52,3 +53,27 @@ export const documents = {
     ),
   }).describe('`verbs`'),
 } as const;
+
+export const outputs = defineOutputs({
+  'language.plan': z.union([
+    z.strictObject({
+      kind: z.literal('plan'),
+      id: text,
+      steps,
+      sentence: text.optional().describe('after a correction, the whole sentence to pass to `language.run`'),
+      summary: text,
+      targets: z.array(name),
+      risk: text,
+      needsConfirmation: flag.describe('`language.run` needs the id in `confirm`'),
+    }),
+    z.strictObject({ kind: z.literal('choices'), message: text, choices: z.array(text).describe('whole sentences that have a plan') }),
+    z.strictObject({ kind: z.literal('refusal'), reason: text, message: text }),
+  ]),
+  'language.run': z.strictObject({ id: text, answer: text.describe('one plain sentence'), rows: answerRows, request: requestId }),
+  'language.grammar': z.strictObject({
+    templates: z.array(z.strictObject({ template: text, changes: flag })),
+    lists: z.record(text, z.array(text)),
+    words: z.array(text).optional(),
+    menu: z.array(z.strictObject({ topic: text, label: text, template: text })).optional(),
+  }),
+});

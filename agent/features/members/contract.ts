@@ -5,12 +5,14 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
+import { HOUR } from '#core/time/time.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
 import type { AdmissionRequest, ClosedView, Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
 
 const fingerprint = z.string().min(16).max(40);
+const peers = z.array(address).max(64).default([]);
 const meshName = z.string().min(1).max(64);
 
 const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
@@ -32,8 +34,8 @@ export const contract = {
       risk: 'write',
       input: z.strictObject({
         name: meshName,
-        admission: z.enum(ADMISSION_MODES),
-        trustProfile: z.enum(['lab', 'home', 'fleet']),
+        admission: z.enum(ADMISSION_MODES).default('approve'),
+        trustProfile: z.enum(['lab', 'home', 'fleet']).default('home'),
         timing: z.enum(['lan', 'sdcard', 'adaptive']).optional(),
       }),
       output: z.custom<StatusAnswer>(),
@@ -43,12 +45,12 @@ export const contract = {
       role: 'local',
       risk: 'write',
       input: z.discriminatedUnion('mode', [
-        z.strictObject({ mode: z.literal('token'), token: z.string().min(8).max(4_096), peers: z.array(address).max(64) }),
+        z.strictObject({ mode: z.literal('token'), token: z.string().min(8).max(4_096), peers }),
         z.strictObject({
           mode: z.literal('request'),
-          mesh: z.string().min(1).max(64).nullable(),
-          expect: fingerprint.nullable(),
-          peers: z.array(address).max(64),
+          mesh: z.string().min(1).max(64).nullable().default(null),
+          expect: fingerprint.nullable().default(null),
+          peers,
         }),
       ]),
       output: z.custom<StatusAnswer>(),
@@ -65,10 +67,10 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       input: z.strictObject({
-        role: z.enum(['member', 'voter', 'observer']),
-        uses: z.int().min(1).max(ADMISSION_LIMITS.tokenUsesMax),
-        expiresInMs: z.int().min(ADMISSION_LIMITS.invitationMsMin).max(ADMISSION_LIMITS.invitationMsMax),
-        label: z.string().max(253).nullable(),
+        role: z.enum(['member', 'voter', 'observer']).default('member'),
+        uses: z.int().min(1).max(ADMISSION_LIMITS.tokenUsesMax).default(1),
+        expiresInMs: z.int().min(ADMISSION_LIMITS.invitationMsMin).max(ADMISSION_LIMITS.invitationMsMax).default(HOUR),
+        label: z.string().max(253).nullable().default(null),
         unattended: z.boolean().optional(),
       }),
       output: z.custom<Invitation>(),
@@ -98,7 +100,7 @@ export const contract = {
       summary: 'Refuse a waiting machine.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ fingerprint, reason: z.string().max(200) }),
+      input: z.strictObject({ fingerprint, reason: z.string().max(200).default('denied by an operator') }),
       output: z.custom<AdmissionRequest>(),
     },
     forget: {
@@ -112,7 +114,7 @@ export const contract = {
       summary: 'Close an identity whose keys are lost.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ node: nodeReference, replacedBy: nodeReference.nullable() }),
+      input: z.strictObject({ node: nodeReference, replacedBy: nodeReference.nullable().default(null) }),
       output: z.custom<Ordered<ClosedView>>(),
     },
     trust: {

@@ -1,8 +1,10 @@
-/** What the members commands print with `--json`. */
+/** What the members commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { statusOutput } from '#agent/features/status/documents.ts';
 import { closed } from '#agent/platform/documents/mesh.ts';
 import { node, trust } from '#agent/platform/documents/node.ts';
-import { aid, count, documentOf, fingerprint, level, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { defineOutputs, requested, requestId } from '#agent/platform/documents/outputs.ts';
+import { aid, count, documentOf, fieldsOf, fingerprint, level, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 
@@ -95,3 +97,17 @@ export const documents = {
   approved: documentOf('approved', { request }).describe('`approve FINGERPRINT`'),
   denied: documentOf('denied', { request }).describe('`deny FINGERPRINT`'),
 } as const;
+
+export const outputs = defineOutputs({
+  init: statusOutput,
+  join: statusOutput,
+  leave: statusOutput,
+  invite: fieldsOf(documents.invitation).extend({ request: requestId }),
+  invitations: documents.invitations.shape.invitations,
+  approve: request,
+  deny: request,
+  forget: requested(node),
+  close: requested(closed),
+  trust: fieldsOf(documents.trust.options[1]).omit({ file: true }),
+  ping: z.strictObject({ rttMs: millis }),
+});

@@ -226,7 +226,7 @@ export const contract = {
     },
   },
   api: {
-    'objects.put': { summary: 'Store the request body under a name.', role: 'user', risk: 'write', input: putInput, output: objectInfo },
+    'objects.put': { summary: 'Store the request body under a name.', role: 'user', risk: 'write', upload: true, input: putInput, output: objectInfo },
     'objects.attributes': {
       summary: 'The S3 tags, checksums and part sizes of those versions that have any.',
       role: 'user',
@@ -368,6 +368,7 @@ export const contract = {
       summary: 'Store the request body as a part.',
       role: 'user',
       risk: 'write',
+      upload: true,
       input: upload.extend({ number: part.shape.number }),
       output: part,
     },

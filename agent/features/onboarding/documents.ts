@@ -1,6 +1,7 @@
-/** What the onboarding commands print with `--json`. */
+/** What the onboarding commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { count, documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
+import { count, documentOf, fieldsOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
   reported: documentOf('reported', { heard: count.describe('nodes that recorded the event, including this one') }).describe('`invite failed`'),
@@ -24,3 +25,5 @@ export const documents = {
     reports: z.array(text).describe('its latest log lines, oldest first'),
   }).describe('`colonize`'),
 } as const;
+
+export const outputs = defineOutputs({ report: fieldsOf(documents.reported), blink: fieldsOf(documents.blink) });

@@ -8,7 +8,7 @@ import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
 import { manifestSchema, pluginName as name } from './model/manifest.ts';
 import { author, digest, logLine, nodeLogLine, nodeReport, plan, pluginView, release, row, script, settings } from './model/schemas.ts';
 
-const on = z.array(nodeReference).max(1_000);
+const on = z.array(nodeReference).max(1_000).default([]);
 const reason = approvalReason.optional();
 const dryRun = z.boolean().default(false);
 const requested = z.object({ request: z.string().nullable() });
@@ -35,6 +35,7 @@ export const contract = {
       summary: 'Have the nodes check a package: the request body, or the installed plugin `name`.',
       role: 'admin',
       risk: 'write',
+      upload: true,
       input: z.strictObject({ name: name.optional(), on, dryRun }),
       output: plan,
     },
@@ -64,7 +65,7 @@ export const contract = {
       summary: "A plugin's recent log lines from all of its nodes.",
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ name, on, lines: z.int().min(0).max(LIMITS.logLinesMax), follow: z.boolean() }),
+      input: z.strictObject({ name, on, lines: z.int().min(0).max(LIMITS.logLinesMax).default(50), follow: z.boolean().default(false) }),
       output: nodeLogLine,
       streams: 'items',
     },

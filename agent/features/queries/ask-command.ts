@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/features/queries/compare.ts';
+import { QUESTION_LIMITS } from '#agent/features/queries/declarations/limits.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
 import { questionOf, QUESTIONS } from '#agent/features/queries/registry.ts';
@@ -14,9 +15,8 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { SECOND } from '#core/time/time.ts';
 
-const SLACK_MS = 3 * SECOND;
+const SLACK_MS = QUESTION_LIMITS.slackMs;
 
 export async function askNodes(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { signal } = context;

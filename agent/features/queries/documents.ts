@@ -1,6 +1,7 @@
-/** What the queries commands print with `--json`. */
+/** What the queries commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { answerRows, party } from '#agent/platform/documents/results.ts';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
+import { answerRows, party, queryOutcome } from '#agent/platform/documents/results.ts';
 import { count, documentOf, name, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
@@ -15,3 +16,8 @@ export const documents = {
     anomalies: z.array(z.strictObject({ name, text })).describe('how a node differs from the others; empty if fewer than three responded'),
   }).describe('`ask`'),
 } as const;
+
+export const outputs = defineOutputs({
+  ask: z.array(queryOutcome),
+  'queries.installed': z.array(z.object({ name: text, summary: text, columns: z.array(z.object({ name: text, unit: text, text })), tookMsMax: count })),
+});

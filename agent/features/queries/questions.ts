@@ -20,6 +20,7 @@ import { addresses, services } from './answers/system.ts';
 import { security } from './answers/security.ts';
 import { Fresh } from './fresh.ts';
 import { KNOCK_VERB, Outside } from './outside.ts';
+import { QUESTION_LIMITS } from './declarations/limits.ts';
 import type { Question, Row } from './declarations/question.ts';
 import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
 
@@ -57,7 +58,7 @@ export interface AskRequest {
   readonly needs: string;
   /** Node names; empty selects all nodes that meet `needs`. */
   readonly on: readonly string[];
-  readonly deadlineMs: Millis;
+  readonly deadlineMs?: Millis | undefined;
   /** Only rows about this are wanted. A node may skip the work for others. */
   readonly subject?: string | undefined;
 }
@@ -102,8 +103,10 @@ export class Questions {
   }
 
   /** One outcome per selected node, sorted by name. */
-  async ask({ question: typed, needs, on, deadlineMs, subject }: AskRequest): Promise<readonly Outcome[]> {
+  async ask({ question: typed, needs, on, subject, ...request }: AskRequest): Promise<readonly Outcome[]> {
     const [question, { source }] = [questionOf(typed), this];
+    const installed = source?.questions().find(({ name }) => name === typed);
+    const { deadlineMs = ((question ?? installed)?.tookMsMax ?? 0) + QUESTION_LIMITS.slackMs } = request;
     const askAll = (wanted: string, answerOf: (node: NodeView) => Promise<AnswerRows>): Promise<readonly Outcome[]> => {
       const nodes = [...select(this.#mesh.status(), { needs: wanted, on })].sort((a, b) => (a.name < b.name ? -1 : 1));
       return Promise.all(nodes.map((node) => this.#askOne(node, answerOf, deadlineMs)));
@@ -114,7 +117,7 @@ export class Questions {
       return askAll(needs, async (node) => ({ rows: healthOf(node, current), left: 0 }));
     }
     if (question !== undefined) return askAll(needs, (node) => this.#answerOf(node, question, deadlineMs, subject));
-    if (source?.questions().some(({ name }) => name === typed) !== true) return unknownQuestion(typed);
+    if (source === undefined || installed === undefined) return unknownQuestion(typed);
     return askAll(`${needs} query=${typed}`, async ({ aid }) => ({ rows: await source.ask(typed, aid, deadlineMs), left: 0 }));
   }
 

@@ -39,7 +39,7 @@ export const contract = {
       summary: 'The public keys to encrypt a secret for: of the named nodes, of all, or else of its current readers.',
       role: 'admin',
       risk: 'read',
-      input: z.strictObject({ name, nodes: z.array(nodeReference).max(READERS_MAX), all: z.boolean() }),
+      input: z.strictObject({ name, nodes: z.array(nodeReference).max(READERS_MAX).default([]), all: z.boolean().default(false) }),
       output: z.array(reader.extend({ name: z.string() })),
     },
     'secrets.set': {

@@ -206,6 +206,7 @@ export const contract = {
       summary: 'Run a command in a container. Its input is `input`, or the request body.',
       role: 'admin',
       risk: 'write',
+      upload: true,
       input: z.strictObject({ ...inContainer, node: replicaNode, command: execCommand, ...execOptions, input: z.string().optional() }),
       output: execOutput,
       streams: 'items',

@@ -88,7 +88,7 @@ export const contract = {
       summary: 'The latest events, newest first.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ limit: z.int().min(1).max(EVENTS_MAX) }),
+      input: z.strictObject({ limit: z.int().min(1).max(EVENTS_MAX).default(50) }),
       output: z.custom<readonly EventRecord[]>(),
     },
     'heal-report': {
@@ -102,7 +102,7 @@ export const contract = {
       summary: 'Diagnose network, discovery and disk problems.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ peers: z.array(address).max(64) }),
+      input: z.strictObject({ peers: z.array(address).max(64).default([]) }),
       output: z.custom<DoctorReport>(),
     },
   },

@@ -1,8 +1,9 @@
-/** What the status commands print with `--json`. */
+/** What the status commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
 import { barred, closed, mesh } from '#agent/platform/documents/mesh.ts';
 import { node } from '#agent/platform/documents/node.ts';
-import { count, documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
+import { count, documentOf, fieldsOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 
 const finding = z.strictObject({
@@ -132,3 +133,14 @@ export const documents = {
   }).describe('`events`: one per line'),
   doctor: documentOf('doctor', { findings: z.array(finding), tookMs: millis, healthy: flag.describe('no critical finding') }).describe('`doctor`'),
 } as const;
+
+export const statusOutput = z.strictObject(statusFields);
+
+export const outputs = defineOutputs({
+  status: statusOutput,
+  'status.checked': statusOutput,
+  'status.overview': z.array(z.strictObject({ name: text, value: z.number(), text })),
+  events: z.array(fieldsOf(documents.event)),
+  'heal-report': z.strictObject({ report: documents['heal-report'].shape.split }),
+  doctor: fieldsOf(documents.doctor).omit({ healthy: true }),
+});

@@ -4,6 +4,7 @@ import { coalesce } from './coalesce.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import type { Peers } from './peers.ts';
 import { isOver, type Task, type TaskView } from './task.ts';
+import { TranscriptReader } from './transcript.ts';
 
 export interface TaskOutput {
   readonly task: TaskView;
@@ -11,6 +12,14 @@ export interface TaskOutput {
   readonly output: string;
   /** Set on the last item if the task wrote more than is stored and this client did not receive the rest. */
   readonly truncated?: boolean;
+}
+
+export interface TaskResult {
+  readonly task: TaskView;
+  readonly stdout: string;
+  readonly stderr: string;
+  /** The output reached the stored limit, so the rest is missing. */
+  readonly truncated: boolean;
 }
 
 /** Live output is claimed once a task has written this much: small tasks need no stream, and large ones never wait for it. */
@@ -41,6 +50,18 @@ export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, s
       live?.release();
     }
   }
+}
+
+export async function awaitResult(task: Task, signal: AbortSignal): Promise<TaskResult> {
+  while (!task.isOver) {
+    await task.beyond(Infinity, LIMITS.waitMsMax);
+    signal.throwIfAborted();
+  }
+  const { transcript } = task;
+  const [stdout, stderr]: [Uint8Array[], Uint8Array[]] = [[], []];
+  new TranscriptReader((stream, data) => (stream === 1 ? stdout : stderr).push(data)).push(transcript.read(0, transcript.length));
+  const truncated = transcript.length >= task.storedBytesMax || task.view.state === 'overflow';
+  return { task: task.view, stdout: Buffer.concat(stdout).toString(), stderr: Buffer.concat(stderr).toString(), truncated };
 }
 
 /** Claims the live output of a task's current attempt, however far the client lags behind in the stored part. */

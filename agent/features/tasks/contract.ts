@@ -4,7 +4,7 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
-import type { TaskOutput } from './attach.ts';
+import type { TaskOutput, TaskResult } from './attach.ts';
 import type { DrainAccount } from './drain-account.ts';
 import type { SkillProvider } from './execution.ts';
 import { TASK_LIMITS } from './limits.ts';
@@ -27,6 +27,19 @@ export interface DrainView {
 }
 
 const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit task ID or at least its first 4 digits' });
+
+const needs = z.string().max(1_000).default('').describe('requirements, as in `robonet run --needs`');
+const prefers = z.string().max(1_000).default('').describe('preferences, as in `robonet run --prefer`');
+
+/** Only the API has defaults. Orders between nodes and on disk are complete. */
+const order = {
+  ...orderFields,
+  environment: orderFields.environment.default({}),
+  timeoutMs: orderFields.timeoutMs.default(TASK_LIMITS.timeoutMsDefault),
+  memoryBytes: orderFields.memoryBytes.default(null).describe("null uses the node's default"),
+  input: orderFields.input.default(false).describe('keep standard input open for `tasks.input`'),
+  needs,
+};
 
 export interface TasksInterface {
   /** Adds skills that are not commands from the configuration. The providing feature announces them. */
@@ -74,7 +87,7 @@ export const contract = {
       summary: 'The grants of skills on the named nodes, or on all.',
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ on: z.array(nodeReference).max(1_000) }),
+      input: z.strictObject({ on: z.array(nodeReference).max(1_000).default([]) }),
       output: grantList,
     },
     'tasks.output': {
@@ -85,10 +98,18 @@ export const contract = {
       output: z.custom<TaskOutput>(),
       streams: 'items',
     },
+    'tasks.result': {
+      summary: 'Wait until a task has ended, and return it with its stored output as text.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ task: taskNumber }),
+      output: z.custom<TaskResult>(),
+    },
     'tasks.input': {
       summary: 'Send the request body to the standard input of a task, then close it.',
       role: 'user',
       risk: 'write',
+      upload: true,
       input: z.strictObject({ task: taskNumber }),
       output: z.null(),
     },
@@ -97,14 +118,13 @@ export const contract = {
       role: 'user',
       risk: 'write',
       input: z.strictObject({
-        ...orderFields,
-        needs: z.string().max(1_000),
-        prefers: z.string().max(1_000),
-        on: nodeReference.nullable(),
-        owner: z.string().min(1).max(64),
-        priority: z.enum(PRIORITIES),
-        repeatable: z.boolean(),
-        dryRun: z.boolean(),
+        ...order,
+        prefers,
+        on: nodeReference.nullable().default(null),
+        owner: z.string().min(1).max(64).optional().describe('whose share of the queue it uses; the default is the caller'),
+        priority: z.enum(PRIORITIES).default('normal'),
+        repeatable: z.boolean().default(false).describe('restart it elsewhere if its node fails'),
+        dryRun: z.boolean().default(false),
       }),
       output: z.custom<RunAnswer>(),
     },
@@ -113,10 +133,9 @@ export const contract = {
       role: 'user',
       risk: 'write',
       input: z.strictObject({
-        ...orderFields,
-        needs: z.string().max(1_000),
-        on: z.array(nodeReference).max(1_000),
-        among: z.array(nodeReference).max(10_000).nullable(),
+        ...order,
+        on: z.array(nodeReference).max(1_000).default([]).describe('an empty list selects all nodes that meet `needs`'),
+        among: z.array(nodeReference).max(10_000).nullable().default(null),
       }),
       output: z.custom<RunAllAnswer>(),
     },
@@ -126,10 +145,10 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({
         command: orderFields.command,
-        needs: z.string().max(1_000),
-        prefers: z.string().max(1_000),
-        size: z.strictObject({ count: z.int().min(0), isPercent: z.boolean() }),
-        spread: z.string().max(63).nullable(),
+        needs,
+        prefers,
+        size: z.strictObject({ count: z.int().min(0), isPercent: z.boolean().default(false) }),
+        spread: z.string().max(63).nullable().default(null),
       }),
       output: z.custom<PlacementView>(),
     },
@@ -137,7 +156,7 @@ export const contract = {
       summary: 'Read task output from an offset.',
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ task: taskNumber, offset: z.int().min(0), waitMs: z.int().min(0).max(TASK_LIMITS.waitMsMax) }),
+      input: z.strictObject({ task: taskNumber, offset: z.int().min(0).default(0), waitMs: z.int().min(0).max(TASK_LIMITS.waitMsMax).default(0) }),
       output: z.custom<TaskReading>(),
     },
     'task-write': {
@@ -165,7 +184,7 @@ export const contract = {
       summary: 'Take a node out of service, or back into it.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ node: nodeReference, isOver: z.boolean() }),
+      input: z.strictObject({ node: nodeReference, isOver: z.boolean().default(false).describe('true returns it to service') }),
       output: z.custom<Ordered<null>>(),
     },
     'drain-view': {

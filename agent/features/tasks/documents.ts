@@ -1,7 +1,8 @@
-/** What the tasks commands print with `--json`. */
+/** What the tasks commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import { party } from '#agent/platform/documents/results.ts';
-import { aid, count, documentOf, fingerprint, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { aid, count, documentOf, fieldsOf, fingerprint, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { grantList } from './contract.ts';
 
@@ -73,3 +74,28 @@ export const documents = {
   }).describe('`run --all`, `run --nodes`'),
   tasks: documentOf('tasks', { tasks: z.array(z.strictObject(taskFields)) }).describe('`tasks`'),
 } as const;
+
+export const taskView = z.strictObject(taskFields);
+
+const transcript = text.describe('base64 of records that may span items: 1 byte (1 stdout, 2 stderr), a 4-byte big-endian length, then the data');
+
+export const outputs = defineOutputs({
+  run: z.strictObject({ placement, task: taskView.nullable().describe('null in a dry run') }),
+  'run-all': z.strictObject({
+    tasks: z.array(taskView),
+    refused: z.array(z.strictObject({ ...party.shape, why: text, isSilent: flag.describe('it is offline or did not respond') })),
+  }),
+  'place-set': placement,
+  'tasks.result': z.strictObject({ task: taskView, stdout: text, stderr: text, truncated: flag.describe('the output reached the stored limit') }),
+  'tasks.output': z.strictObject({
+    task: taskView,
+    output: transcript.describe(`${transcript.description}. It starts again when the attempt changes`),
+    truncated: flag.optional().describe('set on the last item if some output was not received'),
+  }),
+  'task-read': z.strictObject({ task: taskView, output: transcript }),
+  'task-write': z.strictObject({ taken: flag.describe('if false, send it again') }),
+  'task-cancel': z.strictObject({ task: taskView, unreached: z.array(party).describe('unreachable nodes, which stop the task when they reconnect') }),
+  tasks: z.array(taskView),
+  drain: requested(z.null()),
+  'drain-view': fieldsOf(documents.drain),
+});

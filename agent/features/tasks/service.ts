@@ -101,11 +101,12 @@ export function start(platform: Platform): Service<'tasks'> {
       async *'tasks.output'({ task, live }, { signal }) {
         yield* (await load()).output(task, live, signal);
       },
+      'tasks.result': async ({ task }, { signal }) => (await load()).result(task, signal),
       'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
       ...drains.handlers,
       run: async (request, { principal: { proof, name, key } }) => {
         const operator = key === undefined ? undefined : { name, key, index: node.credentials.commitIndex() };
-        return (await load()).run({ ...request, proof, ...(usesStore(request) && (await locateInputs(request))) }, operator);
+        return (await load()).run({ ...request, owner: request.owner ?? name, proof, ...(usesStore(request) && (await locateInputs(request))) }, operator);
       },
       'run-all': async (request, { principal: { proof } }) =>
         (await load()).runAll({ ...request, proof, ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }) }),

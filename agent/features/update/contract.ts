@@ -35,7 +35,7 @@ export const contract = {
       summary: 'Raise the mesh version, which ends the rollback window.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ dryRun: z.boolean() }),
+      input: z.strictObject({ dryRun: z.boolean().default(false) }),
       output: z.object({ from: z.int(), to: z.int() }),
     },
     releases: {

@@ -1,6 +1,9 @@
-/** What the update commands print with `--json`. */
+/** What the update commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
+import { party } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
+import { offerSchema } from './offer.ts';
 
 const release = z.strictObject({ version: text, build: text });
 
@@ -19,3 +22,9 @@ export const documents = {
     skipped: z.array(z.strictObject({ name, why: text })),
   }).describe('`update --everywhere`'),
 } as const;
+
+export const outputs = defineOutputs({
+  'push-agent': requested(z.null()),
+  releases: z.array(z.strictObject({ node: party, offer: offerSchema })),
+  'release-read': z.strictObject({ data: text.describe('base64') }),
+});

@@ -24,6 +24,7 @@ export const contract = {
       summary: 'Recognise an utterance on a node that may receive audio. The body is a grammar as one line of JSON, then 16 kHz 16-bit mono PCM.',
       role: 'viewer',
       risk: 'read',
+      upload: true,
       input: z.strictObject({ language }),
       output: transcript.extend({ node: z.string() }),
     },

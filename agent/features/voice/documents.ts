@@ -1,5 +1,7 @@
-/** What the voice commands print with `--json`. */
+/** What the voice commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
+import { contract as alerts } from '#agent/features/alerts/contract.ts';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { documentOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { userSettings } from './common/settings.ts';
 import { privacy } from './contract.ts';
@@ -26,3 +28,5 @@ export const documents = {
     checks: z.array(z.strictObject({ name: text, ok: flag, detail: text })),
   }).describe('`voice setup`'),
 } as const;
+
+export const outputs = defineOutputs({ 'voice.claim-alert': z.strictObject({ claim: text, alert: alerts.api['alerts.watch'].output }).nullable() });

@@ -107,6 +107,7 @@ export const contract = {
       summary: 'Create a volume from the tar archive in the body, or replace its contents. The earlier contents are kept.',
       role: 'admin',
       risk: 'write',
+      upload: true,
       input: z.strictObject({ volume: reference, on: nodeReference.optional(), isLocal: isLocal.default(false), dryRun }),
       output: imported,
     },

@@ -7,13 +7,15 @@ import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
+const plan = z.string().max(8).nullable().default(null).describe('the ID of the plan to perform; null only returns the plan');
+
 export const contract = {
   api: {
     'add-voter': {
       summary: 'Give a member a vote.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ node: nodeReference, witness: z.boolean() }),
+      input: z.strictObject({ node: nodeReference, witness: z.boolean().default(false) }),
       output: z.custom<Ordered<NamedIdentity>>(),
     },
     'remove-voter': {
@@ -27,14 +29,14 @@ export const contract = {
       summary: 'Plan or perform recovery from a lost quorum.',
       role: 'local',
       risk: 'write',
-      input: z.strictObject({ reason: z.string().max(REPAIR_REASON_CHARACTERS_MAX), plan: z.string().max(8).nullable() }),
+      input: z.strictObject({ reason: z.string().max(REPAIR_REASON_CHARACTERS_MAX), plan }),
       output: z.custom<RepairPlan>(),
     },
     'follow-log': {
       summary: 'Adopt the log of a repaired node.',
       role: 'local',
       risk: 'write',
-      input: z.strictObject({ node: nodeReference, plan: z.string().max(8).nullable() }),
+      input: z.strictObject({ node: nodeReference, plan }),
       output: z.custom<FollowPlan>(),
     },
   },

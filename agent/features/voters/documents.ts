@@ -1,6 +1,7 @@
-/** What the voters commands print with `--json`. */
+/** What the voters commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { aid, count, documentOf, fingerprint, name, text, wall } from '#agent/platform/documents/shared.ts';
+import { defineOutputs, namedIdentity, requested } from '#agent/platform/documents/outputs.ts';
+import { aid, count, documentOf, fieldsOf, fingerprint, name, text, wall } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
   voters: documentOf('voters', {
@@ -35,3 +36,10 @@ export const documents = {
   'voter-added': documentOf('voter-added', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`voters add`'),
   'voter-removed': documentOf('voter-removed', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`voters remove`'),
 } as const;
+
+export const outputs = defineOutputs({
+  'add-voter': requested(namedIdentity),
+  'remove-voter': requested(namedIdentity),
+  'repair-quorum': fieldsOf(documents['quorum-repair']),
+  'follow-log': fieldsOf(documents['log-followed']),
+});

@@ -1,6 +1,7 @@
-/** What the workflows commands print with `--json`. */
+/** What the workflows commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
-import { found, steps } from '#agent/platform/documents/results.ts';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
+import { found, queryOutcome, steps } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { approvalView, logView, runView, workflowView } from './contract.ts';
 import { runRecord } from './records.ts';
@@ -43,3 +44,22 @@ export const documents = {
   ),
   schedules: documentOf('schedules', { schedules: z.array(z.strictObject(scheduleFields)) }).describe('`schedule`'),
 } as const;
+
+const schedule = z.strictObject(scheduleFields);
+
+export const outputs = defineOutputs({
+  'schedule-draft': z.strictObject({
+    nextAt: wall,
+    targets: z.array(name).describe('the nodes that it selects now'),
+    risk: text,
+    needed: z.number().nullable().describe('approvals for each run'),
+    voters: z.number(),
+    asksOthers: flag.describe('another node must approve each run'),
+  }),
+  'schedule-add': schedule,
+  schedules: z.array(schedule),
+  schedule: z.strictObject({ schedule, answers: z.array(z.tuple([text.describe('the query'), z.array(queryOutcome)])).nullable() }),
+  'schedule-run': schedule,
+  'schedule-dismiss': schedule,
+  'schedule-remove': schedule,
+});

@@ -24,3 +24,9 @@ export const found = {
   failed: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
   silent: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
 };
+
+/** One node's part in a query. */
+export const queryOutcome = z.union([
+  z.strictObject({ kind: z.literal('answered'), ...party.shape, rows: answerRows, left: count.describe('rows omitted') }),
+  z.strictObject({ kind: z.enum(['failed', 'silent']), ...party.shape, why: text }),
+]);

@@ -32,3 +32,9 @@ export const level = z.int().min(0).max(4).describe('0 stranger … 4 core');
 export function documentOf<Shape extends z.ZodRawShape>(type: string, fields: Shape) {
   return z.strictObject({ v: z.literal(1), type: z.literal(type), ...fields });
 }
+
+/** A document's fields without `v` and `type`, as the API returns them. */
+export function fieldsOf<Shape extends z.ZodRawShape & Record<'v' | 'type', z.ZodType>>({ shape }: { readonly shape: Shape }) {
+  const { v: _version, type: _type, ...fields } = shape;
+  return z.strictObject(fields);
+}

@@ -27,7 +27,7 @@ export const command = z.strictObject({
   id: text.describe('32 hexadecimal digits; the first eight identify it'),
   operation: text.describe('`member-remove`, `reboot`, …: `robonet policy` lists them'),
   what: text.describe('a description of the command'),
-  risk,
+  risk: text.describe('its risk class: `none`, `service`, `membership`, `policy` or `irreversible`'),
   targets: z.array(named).describe('in rollout order'),
   members: count.describe('total number of members in the mesh'),
   by: named.describe('the requesting node'),

@@ -8,6 +8,8 @@ export const QUESTION_LIMITS = {
   valueCharactersMax: 200,
   /** The longest deadline of a query; nodes that miss it are reported as silent. */
   deadlineMsMax: 10 * MINUTE,
+  /** Added to a question's usual duration to give its default deadline. */
+  slackMs: 3 * SECOND,
   /** Bytes of one answer after it was unpacked; a larger one is not read. */
   answerBytesMax: 1024 * 1024,
   /** Files of each kind that one security scan lists. */

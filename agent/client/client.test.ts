@@ -1,0 +1,66 @@
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { updateContexts } from '#mesh/driver/operator/contexts.ts';
+import { writeClient } from '#scripts/packages/npm-client.ts';
+import { eventually } from '#test/kit/agents.ts';
+import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
+import { connect } from './index.ts';
+
+const root = resolve(import.meta.dirname, '../..');
+let agent;
+
+beforeAll(async () => void (agent = await startOperatedAgent()));
+afterAll(() => agent.remove());
+
+// test/bin/npm-install.long.test.ts does the same with the package that npm builds and installs.
+test('the examples of the guide work outside the checkout', { timeout: 240_000 }, async () => {
+  const project = mkdtempSync(join(tmpdir(), 'api-guide-'));
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  const installed = join(project, 'node_modules/robonet');
+  mkdirSync(join(installed, 'dist/npm'), { recursive: true });
+  copyFileSync(join(root, 'package.json'), join(installed, 'package.json'));
+  await writeClient(root, join(installed, 'dist/npm'));
+  await followApiGuide(project, agent);
+});
+
+test('an operator uploads, downloads and makes calls in parallel', async () => {
+  const mesh = connect({ env: agent.operator });
+  await mesh.call('objects.put', { name: 'a' }, { body: 'grüß' });
+  expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'a' }))).toString()).toBe('grüß');
+  await expect(mesh.call('objects.get', { name: 'a' })).rejects.toThrow('objects.get is a streaming method');
+  expect(await Promise.all([1, 2, 3].map(async () => (await mesh.call('status')).self.name))).toEqual(['attic', 'attic', 'attic']);
+  await expect(mesh.call('leave')).rejects.toMatchObject({ code: 'RN-MESH-131' });
+});
+
+test('tasks.result separates the two streams, and waits no longer than asked', async () => {
+  const mesh = connect({ env: agent.local });
+  const start = async (script) => ({ task: (await mesh.call('run', { command: ['sh', '-c', script] })).task.id });
+  const failed = await mesh.call('tasks.result', await start('echo a; echo b >&2; echo c; exit 3'));
+  expect(failed).toMatchObject({ task: { state: 'done', exitCode: 3 }, stdout: 'a\nc\n', stderr: 'b\n', truncated: false });
+  const slow = await start('sleep 600');
+  await expect(mesh.call('tasks.result', slow, { timeoutMs: 50 })).rejects.toMatchObject({ code: 'RN-AGENT-002' });
+  await expect(mesh.call('task-cancel', slow, { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'RN-CLI-003' });
+  await mesh.call('task-cancel', slow);
+  expect((await mesh.call('tasks.result', slow)).task.state).toBe('cancelled');
+});
+
+test('everyday methods need no input', async () => {
+  const mesh = connect({ env: agent.local });
+  expect(await mesh.call('invite')).toMatchObject({ role: 'member', uses: 1 });
+  expect(await mesh.call('ask', { question: 'memory' })).toMatchObject([{ kind: 'answered', name: 'attic' }]);
+  expect((await mesh.call('events')).length).toBeGreaterThan(0);
+  await expect(mesh.call('act', { action: 'shutdown', dryRun: true })).rejects.toMatchObject({ code: 'RN-AGENT-008' });
+});
+
+test('a client stays with its mesh, and reconnects after the member was down', async () => {
+  const mesh = connect({ env: { HOME: agent.operator.HOME } });
+  updateContexts(agent.operator, () => ({ current: 'home' }));
+  await mesh.call('status');
+  updateContexts(agent.operator, () => ({ current: 'local' }));
+  await agent.stop();
+  for (const _attempt of [1, 2]) await expect(mesh.call('status')).rejects.toMatchObject({ code: 'RN-AGENT-001' });
+  await agent.start();
+  expect((await eventually(() => mesh.call('status'))).self.name).toBe('attic');
+});

@@ -1,0 +1,89 @@
+/** Keeps a long-running program connected. Unlike a command, it outlives the member that answered first. */
+import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
+import { remoteEndpoint } from '#agent/api/remote.ts';
+import { selectContext } from '#agent/cli/select-context.ts';
+import { sessionSource } from '#agent/cli/session.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { LOCAL_CONTEXT } from '#mesh/driver/operator/contexts.ts';
+import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
+import type { ConnectOptions } from './types.ts';
+
+/** An unused connection is closed after this time, which lets a script end. */
+const IDLE_MS = 250;
+
+interface Connection {
+  readonly client: AgentClient;
+  endpoint?: Endpoint | undefined;
+  leases: number;
+  idle?: NodeJS.Timeout;
+}
+
+/** One call's use of a connection. */
+interface Lease {
+  readonly client: AgentClient;
+  /** Returns the error. If the connection was lost, later calls make a new one. */
+  failed(error: unknown): unknown;
+  release(): void;
+}
+
+export class Connections {
+  readonly #env: Environment;
+  readonly #socket: string | undefined;
+  /** Fixed by the first call, so that `robonet context use` does not move a running program to another mesh. */
+  #context: string | undefined;
+  #current: Connection | undefined;
+
+  constructor({ context, socket, env = process.env }: ConnectOptions) {
+    this.#env = env;
+    this.#socket = socket ?? (env['ROBONET_SOCKET'] || undefined);
+    this.#context = context ?? (socket === undefined ? env['ROBONET_CONTEXT'] || undefined : LOCAL_CONTEXT);
+  }
+
+  acquire(): Lease {
+    const connection = (this.#current ??= this.#open());
+    clearTimeout(connection.idle);
+    connection.leases += 1;
+    return {
+      client: connection.client,
+      failed: (error) => {
+        if (isFault(error, 'RN-AGENT-001') || isFault(error, 'RN-AGENT-002')) this.#retire(connection);
+        return error;
+      },
+      release: () => {
+        connection.leases -= 1;
+        if (connection.leases === 0) connection.idle = setTimeout(() => this.#close(connection), IDLE_MS).unref();
+      },
+    };
+  }
+
+  #open(): Connection {
+    const reach = async (): Promise<Endpoint | undefined> => {
+      try {
+        return (connection.endpoint = await this.#reach());
+      } catch (error) {
+        this.#retire(connection);
+        throw error;
+      }
+    };
+    const connection: Connection = { client: createClient(this.#socket ?? SOCKET_PATH, reach, sessionSource(this.#env)), leases: 0 };
+    return connection;
+  }
+
+  /** Undefined for the local socket. */
+  async #reach(): Promise<Endpoint | undefined> {
+    if (this.#socket !== undefined || !hasContexts(this.#env)) this.#context ??= LOCAL_CONTEXT;
+    const context = await selectContext(this.#context, this.#env);
+    this.#context = context?.name ?? LOCAL_CONTEXT;
+    return context && remoteEndpoint(context, this.#env);
+  }
+
+  /** Calls that are under way keep using it. */
+  #retire(connection: Connection): void {
+    if (this.#current === connection) this.#current = undefined;
+  }
+
+  #close(connection: Connection): void {
+    this.#retire(connection);
+    connection.endpoint?.agent.destroy();
+  }
+}

@@ -1,0 +1,40 @@
+/** What the npm package exports (docs/guides/api.md). It runs on the user's own Node, version 20.15 or newer. */
+import { Readable } from 'node:stream';
+import type { ClientOptions } from '#agent/api/client.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { Connections } from './connections.ts';
+import type { CallOptions, Connect, IsRobonetError } from './types.ts';
+
+export const isRobonetError: IsRobonetError = isFault;
+
+export const connect: Connect = (options = {}) => {
+  const connections = new Connections(options);
+  return {
+    async call(method: never, input: unknown = {}, callOptions?: CallOptions): Promise<never> {
+      const lease = connections.acquire();
+      try {
+        return await lease.client.call(method, input as never, clientOptions(callOptions));
+      } catch (error) {
+        throw lease.failed(error);
+      } finally {
+        lease.release();
+      }
+    },
+    async *stream(method: never, input: unknown = {}, callOptions?: CallOptions): AsyncIterable<never> {
+      const lease = connections.acquire();
+      try {
+        yield* lease.client.stream(method, input as never, clientOptions(callOptions));
+      } catch (error) {
+        throw lease.failed(error);
+      } finally {
+        lease.release();
+      }
+    },
+  };
+};
+
+function clientOptions({ signal, timeoutMs = 0, body }: CallOptions = {}): ClientOptions {
+  if (signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
+  const chunks = typeof body === 'string' || body instanceof Uint8Array ? Readable.from([Buffer.from(body)]) : body;
+  return { timeoutMs, ...(signal && { signal }), ...(chunks && { body: chunks }) };
+}

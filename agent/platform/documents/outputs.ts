@@ -1,0 +1,31 @@
+/** Output schemas of API methods whose contract has only a type. They are kept in `documents.ts`, which the agent never loads. */
+import * as z from 'zod';
+import type { Api, ApiMethod, Immutable, OutputOf } from '#agent/platform/contract.ts';
+import { aid, fingerprint, name, text } from './shared.ts';
+
+/** Unlike `Immutable`, it also descends into tuples. */
+type DeepReadonly<Value> = Value extends object ? { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> } : Value;
+
+type Fitting<Schemas> = {
+  readonly [Method in keyof Schemas]: Method extends ApiMethod
+    ? Immutable<OutputOf<Api[Method]>> extends DeepReadonly<z.output<Schemas[Method]>>
+      ? unknown
+      : 'the schema rejects a value of the type in the contract'
+    : 'there is no such method';
+};
+
+/** It is a type error if a schema does not accept everything that its method may return. */
+export function defineOutputs<Schemas extends Readonly<Record<string, z.ZodType>>>(
+  schemas: Schemas & NoInfer<Fitting<Schemas>>,
+): Readonly<Record<string, z.ZodType>> {
+  return schemas;
+}
+
+export const requestId = text.nullable().describe('the high-risk request to follow with the `request` method; null if none was needed');
+
+export const namedIdentity = z.strictObject({ aid, fingerprint, name });
+
+/** The result of a high-risk method. */
+export function requested<Value extends z.ZodType>(value: Value) {
+  return z.strictObject({ request: requestId, value });
+}
