@@ -1,7 +1,6 @@
 /**
- * What ended the agent, left in its run directory for whoever asks why nobody answers: the state directory may be full or
- * broken, and is then the reason. In memory (`/run`), so a boot forgets it. Holds a file only between a failure and the
- * next start; nothing is decided by it.
+ * Records the fault that ended the agent, for commands that find no agent. The file is in the run directory, because a full or broken state directory
+ * may be the cause. It exists from the failure until the next start or boot, and only informs.
  */
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,20 +11,19 @@ import { type ErrorReport, errorReport } from '#core/node/command-line/report.ts
 import { attempt, ensureDirectory, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { END_BYTES_MAX } from './limits.ts';
 
-/** How the agent ended. */
 export interface LastEnd extends Pick<ErrorReport, 'code' | 'message' | 'next' | 'retry'> {
   /** Wall clock of its machine, ms. */
   readonly at: number;
 }
 
 const RUN_DIRECTORY_MODE = 0o750;
-/** Whoever may use the socket may know. */
+/** Readable by the users of the socket. */
 const END_MODE = 0o640;
 
-/** Leave word of what ended the agent; where even that is impossible, its log has it. */
+/** Best effort: the log has the fault too. */
 export function rememberEnd(runDirectory: string, error: unknown, at: number): void {
   const { code, message, next, retry } = errorReport(error);
-  // Two agents on one state: the one that runs is no matter of the one that may not.
+  // A second agent that was refused must not report on the one that runs.
   if (code === 'RN-MESH-029') return;
   unlessBroken(() => {
     ensureDirectory(runDirectory, RUN_DIRECTORY_MODE);
@@ -35,12 +33,12 @@ export function rememberEnd(runDirectory: string, error: unknown, at: number): v
   });
 }
 
-/** The agent runs, or was stopped in order. */
+/** Call when the agent has started, or has stopped cleanly. */
 export function forgetEnd(runDirectory: string): void {
   unlessBroken(() => removeFile(pathIn(runDirectory)));
 }
 
-/** What ended the agent of a run directory; undefined where nothing did, or nothing can be read. */
+/** Undefined if no fault is recorded, or the record cannot be read. */
 export function lastEnd(runDirectory: string): LastEnd | undefined {
   const bytes = unlessBroken(() => readWholeFile(pathIn(runDirectory), END_BYTES_MAX));
   return bytes === undefined ? undefined : parseEnd(textOf(bytes) ?? '');

@@ -8,9 +8,9 @@ export const STREAMS_MAX = 32;
 export const STREAM_BACKLOG_BYTES_MAX = 1024 * 1024;
 /** Events returned at once. */
 export const EVENTS_MAX = 1_000;
-/** How long it waits for an ordinary answer; verbs that wait for other nodes say so themselves. */
+/** The client's default timeout. Commands that wait for other nodes set their own. */
 export const ANSWER_MS_MAX = 15_000;
-/** What ended the agent, as it is left for the command line; a longer file is not ours. */
+/** Size of the record of the agent's last fault; a longer file is ignored. */
 export const END_BYTES_MAX = 16 * 1024;
 /** Largest answer the command line takes in. */
 export const ANSWER_BYTES_MAX = 64 * 1024 * 1024;

@@ -1,4 +1,4 @@
-/** Whether a UNIX socket has somebody behind it: a live agent, or only the file of a dead one. */
+/** Distinguishes the socket of a running agent from a stale socket file. */
 import { connect } from 'node:net';
 
 /** True when a connection is accepted; false when there is no file or nobody listens. Other errors are thrown. */

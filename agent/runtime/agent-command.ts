@@ -17,7 +17,7 @@ import { createLog } from '#core/node/log-sink.ts';
 import { HeapCare } from './heap-care.ts';
 import { startAgent } from './runtime.ts';
 
-/** Run until the signal, then leave in order; what ended it otherwise is left for `status` and `doctor` to tell. */
+/** Runs until the signal. A fatal fault is recorded for `status` and `doctor`. */
 export async function runAgent(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const runDirectory = absolute(invocation.text('runDir')) ?? RUN_DIRECTORY;
   try {
@@ -81,7 +81,7 @@ async function runUntilStopped(features: readonly Feature[], invocation: Invocat
   try {
     await agent.stop();
   } catch (error) {
-    // What a failed disk says at the end is no news: the first fault is the cause.
+    // Report the first fault; a failed disk raises more during shutdown.
     if (fatal === undefined) throw error;
     log('warning', `shutdown was incomplete: ${messageOf(error)}`);
   }

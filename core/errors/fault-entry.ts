@@ -4,7 +4,7 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 export interface FaultEntry {
   /** One line, lower case, without particulars: "the host key has changed". */
   readonly title: string;
-  /** Why this happens and how to tell, for `robonet explain`. */
+  /** The causes, for `robonet explain`. */
   readonly why: string;
   /** What was, and was not, changed when it is reported. */
   readonly effect: string;

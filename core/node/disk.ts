@@ -139,7 +139,7 @@ export function readAll(path: string, descriptor: number, bytesMax: number, call
   let offset = 0;
   while (offset < size) {
     const count = calls.readSync(descriptor, bytes, offset, size - offset, offset);
-    if (count === 0) break; // it shrank while being read: take what there is
+    if (count === 0) break; // it shrank during the read
     offset += count;
   }
   return bytes.subarray(0, offset);

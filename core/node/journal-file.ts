@@ -77,7 +77,7 @@ export class JournalFile {
   #unsynced = false;
   #closed = false;
   #fault: Fault | undefined;
-  /** Payloads that wait for the next background sync, and who waits for them. */
+  /** Payloads for the next background sync, and their callbacks. */
   #queued: Uint8Array[] = [];
   #waiting: Durable[] = [];
   /** The descriptor that a background sync is using. */

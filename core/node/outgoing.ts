@@ -106,7 +106,7 @@ export function connectFirst(addresses: readonly string[], open: (address: strin
   });
 }
 
-/** That a machine has no IPv6 route is rarely why a connection failed. */
+/** A missing IPv6 route is rarely the real cause. */
 function mostTelling(errors: readonly NodeJS.ErrnoException[]): Error {
   return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0] ?? new Error('the name has no address');
 }

@@ -1,4 +1,4 @@
-/** The outcome of reading something a person wrote: a value, or the sentence that says what was expected. */
+/** The result of parsing user input: a value, or a message that says what was expected. */
 
 /** The result of parsing user input. A problem is a sentence that can follow a colon. */
 export type Parsed<Value> = { readonly kind: 'value'; readonly value: Value } | { readonly kind: 'problem'; readonly problem: string };

@@ -53,7 +53,7 @@ export class Lobby {
   readonly #waiting = new Map<AidText, Waiting>();
   readonly #denied = new Map<AidText, { readonly reason: string; readonly until: Millis }>();
 
-  /** Everybody who waits, longest first; includes approved machines that are not members yet. */
+  /** The waiting machines, oldest first, including approved ones that are not members yet. */
   get entries(): readonly LobbyEntry[] {
     return [...this.#waiting.values()].map(({ entry }) => entry);
   }

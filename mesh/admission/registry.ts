@@ -52,7 +52,7 @@ export interface Member {
 /** An invitation and its uses. */
 export interface TokenState {
   readonly tokenId: Uint8Array;
-  /** Its number in hexadecimal: what people see. */
+  /** Its id in hexadecimal, as displayed. */
   readonly text: string;
   readonly expiresAt: Millis;
   readonly uses: number;
@@ -75,7 +75,7 @@ export interface RemovedIdentity {
   /** Its role, for its successor; null if unknown. */
   readonly role: Role | null;
   readonly how: 'leave' | 'forget' | 'close' | 'bar';
-  /** Of a closed identity: who has taken its place. */
+  /** The successor of a closed identity. */
   readonly successor: Aid | null;
   readonly by: Aid;
   readonly at: Millis;
@@ -143,7 +143,7 @@ export function findMember(registry: Registry, typed: string): Member | undefine
   return undefined;
 }
 
-/** Whether a member bears this name; `except` may keep its own. */
+/** Whether a member other than `except` has this name. */
 export function isNameTaken(registry: Registry, key: string, except?: Aid): boolean {
   for (const member of registry.members.values()) if (nameKey(member.name) === key && !(except !== undefined && bytesEqual(member.aid, except))) return true;
   return false;

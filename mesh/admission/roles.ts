@@ -1,6 +1,6 @@
 /** Admission modes, trust profiles and roles. A role is a ceiling and grants no trust: the effective right is the lower of role and level. */
 
-/** What admission allows at most. */
+/** The ceiling on a member's rights. */
 export type Role = 'quarantine' | 'observer' | 'member' | 'voter';
 
 /** All roles, the lowest first. */
@@ -23,7 +23,7 @@ export function lesserRole(a: Role, b: Role): Role {
   return ROLES.indexOf(a) <= ROLES.indexOf(b) ? a : b;
 }
 
-/** The trust level above which a role never counts: quarantine stays a stranger, an observer a newcomer. */
+/** The highest trust level that counts for a role. */
 export function roleLevelMax(role: Role): 0 | 1 | 2 | 3 | 4 {
   switch (role) {
     case 'quarantine':

@@ -68,7 +68,7 @@ export function encodeToken(token: Token): string {
   return PREFIX + base64url(bytes);
 }
 
-/** Read what somebody pasted; white space anywhere in it (wrapped lines) does no harm. */
+/** Parses a pasted token, ignoring white space such as line breaks. */
 export function parseToken(pasted: string): TokenOutcome {
   const bad = (fault: TokenFault, at: number | null, why: string): TokenOutcome => ({ kind: 'malformed', fault, at, why });
   const text = pasted.replace(/\s+/g, '');

@@ -30,7 +30,7 @@ export type WelcomeVerdict =
   | { readonly kind: 'welcome'; readonly mesh: Mesh; readonly record: MembershipRecord; readonly recordBytes: Uint8Array }
   | { readonly kind: 'refuse'; readonly code: Extract<RefusalCode, 'MESH_MISMATCH' | 'IDENTITY_BAD'>; readonly why: string };
 
-/** Check the genesis and the record of a WELCOME against what this machine was told. */
+/** Verifies the genesis and the membership record of a WELCOME against the expected mesh. */
 export function verifyMembership(crypto: CryptoPort, genesis: Uint8Array, record: Uint8Array, expected: Expectation): WelcomeVerdict {
   const refuse = (code: 'MESH_MISMATCH' | 'IDENTITY_BAD', why: string): WelcomeVerdict => ({ kind: 'refuse', code, why });
   const { self, meshId, meshTag, pins, host, hostVotes = false } = expected;

@@ -24,7 +24,7 @@ export interface SiteNews {
   /** The route, from the announcing neighbour to the mesh itself. */
   readonly way: readonly Aid[];
   readonly name: string;
-  /** Null where it does not say. */
+  /** Null if it does not share them. */
   readonly summary: SiteSummary | null;
   /** The receiver may pass it on, and forward others' requests to it. */
   readonly open: boolean;

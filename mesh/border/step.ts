@@ -12,7 +12,7 @@ import type { SiteNews, SiteSummary } from './news.ts';
 
 /** The local mesh, while this node is its gateway. */
 export interface Home {
-  /** What others call it unless they choose another name. */
+  /** Its default name in other meshes. */
   readonly name: string;
   readonly sites: Sites;
   readonly summary: SiteSummary;
@@ -59,7 +59,7 @@ export interface Applicant {
   readonly at: Millis;
 }
 
-/** How a site is seen from the border. */
+/** The state of the connection to a site. */
 export interface SiteReading {
   readonly aid: string;
   readonly up: boolean;

@@ -12,7 +12,7 @@ import { SymmetricState } from './symmetric-state.ts';
 
 const DH_BYTES = 32;
 
-/** What a side brings into a handshake. */
+/** The inputs of one side of a handshake. */
 export interface HandshakeOptions {
   readonly pattern: PatternName;
   readonly initiator: boolean;
@@ -179,7 +179,7 @@ export class Handshake {
     if (this.#pattern.psk) this.#symmetric.mixKey(publicKey);
   }
 
-  /** Mix the secret a token stands for; false when the keys do not yield one. */
+  /** Mixes in the Diffie-Hellman result of a token; false if the keys yield none. */
   #mixSecret(token: Exclude<Token, 'e' | 's'>): boolean {
     if (token === 'psk') {
       assert(this.#options.psk !== undefined, 'psk patterns have a pre-shared key');

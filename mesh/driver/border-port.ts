@@ -23,7 +23,7 @@ export interface BorderPort {
   sites(): Sites | null;
   /** The voters. Returns the same array until the configuration changes. */
   voters(): readonly string[];
-  /** Who is the gateway, as far as that is known here. */
+  /** The current gateway, if known. */
   leader(): string | null;
   /** Whether this node is the gateway now. */
   leads(): boolean;

@@ -9,7 +9,6 @@ import type { IdentityKeeper } from './identity-keeper.ts';
 import type { RotationOrder } from './mesh-node.ts';
 import type { NodeState } from './node-state.ts';
 
-/** The node whose key it is. */
 export interface KeyOwner {
   readonly keeper: IdentityKeeper;
   readonly swarm: Swarm;

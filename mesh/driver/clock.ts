@@ -35,7 +35,7 @@ export class JumpDetector {
     this.#last = now;
   }
 
-  /** Signed jump in milliseconds since the last look. */
+  /** The signed jump in milliseconds since the last check. */
   look(now: Instant): Millis {
     const jump = now.wall - this.#last.wall - (now.mono - this.#last.mono);
     this.#last = now;

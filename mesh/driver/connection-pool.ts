@@ -84,7 +84,7 @@ export class ConnectionPool {
     if (!connection.write(bytes)) this.#input({ kind: 'backlog', connection: id, bytes: connection.writableLength });
   }
 
-  /** Stop or go on reading. */
+  /** Pauses or resumes reading. */
   pause(id: number, paused: boolean): void {
     if (paused) this.#connections.get(id)?.pause();
     else this.#connections.get(id)?.resume();

@@ -17,7 +17,7 @@ export function measureHandshakeBudget(crypto: CryptoPort, entropy: Entropy): nu
   let fastest = Number.POSITIVE_INFINITY;
   for (let sample = 0; sample < SAMPLES; sample += 1) {
     const start = performance.now();
-    // What a responder does for one stranger: an ephemeral, three agreements, one signature, three verifications.
+    // A responder's work for one handshake: an ephemeral key, three key agreements, one signature and three verifications.
     const ephemeral = crypto.dhKey(entropy(32));
     for (let round = 0; round < 3; round += 1) crypto.dh(ephemeral, other);
     const signature = crypto.sign(sign, body);

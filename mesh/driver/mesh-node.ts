@@ -165,7 +165,7 @@ export interface MeshNode {
   /** Replace the list of sensitive data that a member may receive whatever its trust. */
   grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
   setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;
-  /** Who may join. */
+  /** Sets the admission mode. */
   setAdmission(admission: AdmissionMode): Promise<Ordered<null>>;
   /** Sets the approval quorum of a command or class; null restores the default. */
   setQuorum(command: string, quorum: number | null): Promise<Ordered<null>>;
@@ -186,7 +186,7 @@ export interface MeshNode {
 
   announceSelf(facts: { name: string; capabilities: Capabilities; conditions: readonly Condition[] }): void;
   hint(address: AddressHint): void;
-  /** An interface came or went: every link is probed now, everybody else dialled at once. */
+  /** Call when an interface changes. Probes every link, and dials all unlinked members at once. */
   networkChanged(): void;
   /** Moves to another port and keeps the open links. Throws, and changes nothing, if the port cannot be opened. */
   listenOn(port: number): Promise<void>;

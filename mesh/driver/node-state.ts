@@ -49,7 +49,7 @@ export class NodeState {
   readonly repairs: Repair[] = [];
   /** Signs the summary of pruned statements. Nothing is pruned without it. */
   sealer: Sealer | null = null;
-  /** Hears that a background write of the log is durable, or the fault that prevented it. */
+  /** Called when a background write of the log is durable, or has failed. */
   onDurable: (ticket: WriteTicket, fault: unknown) => void = () => undefined;
   /** The number of statements before the first unreadable bytes; null if the file is intact. */
   statementsUnreadableAt: number | null;
@@ -115,7 +115,7 @@ export class NodeState {
     return readEvidence(this.folder, this.calls);
   }
 
-  /** Where members were last reached; nothing is decided by it, so an unreadable one is simply empty. */
+  /** The members' last known addresses. They are only hints, so an unreadable file counts as empty. */
   peerCache(): readonly CachedAddress[] {
     const bytes = this.document('peer-cache');
     const text = bytes === null ? undefined : textOf(bytes);
@@ -172,7 +172,7 @@ export class NodeState {
     this.#statementRecords = [...this.#statementRecords, ...statements];
     this.#pruneStatements();
     if (statementsUrgent) this.#statements.sync();
-    // Of a document that was written several times only the last counts.
+    // Only the last write of each document counts.
     const newest = new Map(records.flatMap((record) => (record.kind === 'document' ? [[record.name, record] as const] : [])));
     for (const record of records) {
       switch (record.kind) {

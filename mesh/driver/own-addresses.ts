@@ -1,4 +1,4 @@
-/** Where this machine can be reached, as told to the other members. */
+/** The addresses that this node announces to the other members. */
 import { fixedInterfaces, isContainerInterface } from '#core/node/own-interfaces.ts';
 import { type Address, isLocalAddress } from '#mesh/membership/address-policy.ts';
 

@@ -34,7 +34,7 @@ export const SITE_MESSAGE_ID_BYTES = 16;
 /** Bytes of a whole message. */
 export const SITE_MESSAGE_BYTES_MAX = LIMITS.messageBodyBytesMax + 512;
 
-/** What a job and an export may be called. */
+/** Valid names of jobs and exports. */
 export const JOB_NAME = /^[a-z][a-z0-9-]{0,31}$/;
 
 /** Encodes a message. */

@@ -14,7 +14,7 @@ export interface SiteKeys {
   readonly site: Aid;
   /** 0 for the first list. */
   readonly number: number;
-  /** How many of the keys it takes. */
+  /** The number of signatures needed. */
   readonly threshold: number;
   readonly keys: readonly Uint8Array[];
   readonly digest: Uint8Array;
@@ -59,7 +59,7 @@ export function readSiteKeys(crypto: CryptoPort, before: SiteKeys | null, body: 
   return { site: before?.site ?? digest, number, threshold, keys, digest };
 }
 
-/** The list after an event; undefined where it does not count. A first list is signed by its own keys. */
+/** The key list after an event; undefined if the event is invalid. The first list is signed by its own keys. */
 export function takeSiteKeys(crypto: CryptoPort, before: SiteKeys | null, event: SiteKeysEvent): SiteKeys | undefined {
   const seats = readSiteKeys(crypto, before, event.body);
   return seats !== undefined && speaksFor(crypto, before ?? seats, event.words, SEATS, event.body) ? seats : undefined;

@@ -7,7 +7,7 @@ import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 /** A site as the voters approve it. */
 export interface SiteOrder {
   readonly aid: Aid;
-  /** What it is called here. */
+  /** Its local name. */
   readonly name: string;
   /** Its `host:port` addresses; empty for a site that only connects to this one. */
   readonly doors: readonly string[];

@@ -19,7 +19,7 @@ export interface Holder {
   readonly boot: SignedObject;
   /** Network address it came from. */
   readonly address: string | null;
-  /** Hardware addresses: told by itself while it was a member, or seen in the observer's neighbour table. */
+  /** Its hardware addresses, as it reported them or as the observer's neighbour table had them. */
   readonly macs: readonly string[];
 }
 
@@ -87,7 +87,7 @@ function object(outer: Fields, fields: Fields): SignedObject {
   return signed;
 }
 
-/** Check what of a notice can be checked by everybody: two different boot events, both signed by the identity (H-41). */
+/** The checks that need no local knowledge: two different boot events, both signed by the identity (H-41). */
 export function verifyNotice(crypto: CryptoPort, bytes: Uint8Array): VerifiedNotice | undefined {
   const notice = decodeNotice(bytes);
   const log = notice === undefined ? undefined : verifyEstablishment(crypto, notice.establishment);

@@ -94,7 +94,7 @@ export function makeRotation(
   return signObject(crypto, revealed, LABELS.rotation, body);
 }
 
-/** What the old key signs in a planned rotation: all of it in fixed places, so that nothing is encoded again to verify it. */
+/** The bytes that the old key signs in a planned rotation. The layout is fixed, so verification re-encodes nothing. */
 export function rotationStatement(rotation: Pick<Rotation, 'aid' | 'number' | 'previous' | 'signKey' | 'staticKey' | 'nextDigest'>): Uint8Array {
   return concat(rotation.aid, u32(rotation.number), rotation.previous, rotation.signKey, rotation.staticKey, rotation.nextDigest);
 }

@@ -106,7 +106,7 @@ export type EstablishmentRelation =
   | { readonly kind: 'same' | 'ours-longer' | 'theirs-longer' }
   | { readonly kind: 'conflict'; readonly at: number; readonly ours: EstablishmentEvent; readonly theirs: EstablishmentEvent };
 
-/** Compare what we hold of an identity with what it shows. */
+/** Compares the stored log of an identity with the one that it presents. */
 export function relateEstablishment(ours: Established, theirs: Established): EstablishmentRelation {
   for (const [index, digest] of ours.digests.entries()) {
     const other = theirs.digests[index];

@@ -15,7 +15,6 @@ import { labelled, LABELS } from './labels.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** Which end of the handshake somebody is. */
 export type HandshakeRole = 'initiator' | 'responder';
 
 /** The most rotations shown to a peer that uses an old key, to keep a REJECT small. */
@@ -38,7 +37,7 @@ export function signBinding(crypto: CryptoPort, key: SignKey, role: HandshakeRol
   return crypto.sign(key, BIND, ROLE[role], handshakeHash);
 }
 
-/** What is known when a payload arrives. */
+/** The context in which a payload is verified. */
 export interface PayloadContext {
   /** The role of the sender. */
   readonly role: HandshakeRole;
@@ -55,7 +54,7 @@ export interface PayloadContext {
   readonly fetched: readonly EstablishmentEvent[] | null;
 }
 
-/** Who the peer is, or why it is turned away. */
+/** The peer's identity, or why it is refused. */
 export type PayloadVerdict =
   /** Its log is named by a digest that is not known here: fetch its `count` events, then ask again. The identity is only its claim. */
   | { readonly kind: 'unknown-log'; readonly aid: Aid; readonly count: number }

@@ -24,7 +24,7 @@ const FACTS_MAX = 32;
 const PLACE_CHARACTERS_MAX = 200;
 const KINDS = ['none', 'soft', 'otp', 'tpm'] as const;
 
-/** What is kept secret, and the log it belongs to. */
+/** The secret keys and their establishment log. */
 export interface IdentitySecrets {
   readonly establishment: readonly EstablishmentEvent[];
   /** Ed25519 seed of the current signing key. */
@@ -33,7 +33,7 @@ export interface IdentitySecrets {
   readonly staticSecret: Uint8Array;
   /** Ed25519 seed of the pre-rotated next key; null once it has been taken off the device. */
   readonly nextSeed: Uint8Array | null;
-  /** Where it has gone; null while it is here. */
+  /** Where the next key was exported to; null while it is on this device. */
   readonly nextKeyPlace: NextKeyPlace | null;
 }
 

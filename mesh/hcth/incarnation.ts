@@ -16,10 +16,10 @@ export interface StoredIncarnation {
   readonly why: StartReason;
 }
 
-/** What reading one slot gave. */
+/** The result of reading one slot. */
 export type SlotReading = { readonly kind: 'stored'; readonly stored: StoredIncarnation } | { readonly kind: 'absent' } | { readonly kind: 'unreadable' };
 
-/** What the node does about its incarnation at start. */
+/** The choice of incarnation at start. */
 export type StartDecision =
   /** Write this durably, read it back, then open the network. */
   | { readonly kind: 'start'; readonly incarnation: number; readonly why: StartReason; readonly degraded: boolean }

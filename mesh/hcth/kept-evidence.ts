@@ -13,7 +13,7 @@ const WHY_CHARACTERS_MAX = 160;
 
 export interface KeptPiece {
   readonly class: BreakClass;
-  /** Whom it is about. */
+  /** The accused identity. */
   readonly aid: Aid;
   readonly objects: readonly SignedObject[];
   readonly why: string;

@@ -193,7 +193,7 @@ class Walk {
     else this.#statement = digest;
   }
 
-  /** Something is missing before this entry: it was dropped, or it stands elsewhere. */
+  /** An entry before this one was dropped or moved. */
   #gapBefore(index: number, missing: Uint8Array, kind: DamageKind = this.#present.has(textOf(missing)) ? 'reordered' : 'dropped'): void {
     const here = this.#entries[index];
     const own = here?.kind === 'boot' ? placeOf(here.boot) : here?.kind === 'statement' ? placeOf(here.statement) : null;

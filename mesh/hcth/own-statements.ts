@@ -15,7 +15,7 @@ import { decodeStatement } from './statement-log.ts';
 
 const NONE = new Uint8Array(32);
 
-/** A signed statement, boot event or seal as stored and as told. */
+/** A signed statement, boot event or seal, as stored and sent. */
 export const packStatement = packObject;
 
 /** The counterpart of {@link packStatement}. */

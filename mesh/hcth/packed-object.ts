@@ -1,4 +1,4 @@
-/** A signed object as one stored or told record: an RMP pair of body and signature. */
+/** A signed object as one record on disk or on the wire: an RMP pair of body and signature. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import type { SignedObject } from './signed-object.ts';

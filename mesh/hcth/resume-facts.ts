@@ -38,7 +38,7 @@ export interface ResumeTheirs {
   readonly boot?: Pick<Boot, 'previousBoot' | 'establishmentHead' | 'why'>;
 }
 
-/** Whether the peer's earlier session is there, and answers. */
+/** Whether the peer's earlier session is still open and responds. */
 export type EarlierSession = 'none' | 'unprobed' | 'silent' | 'answers';
 
 export interface ResumeFacts {
@@ -63,7 +63,7 @@ export interface ResumeComparison {
   /** Newest checkpoint of the peer that both sides can prove, and its bytes. */
   readonly common: { readonly checkpoint: Checkpoint; readonly object: SignedObject } | null;
   readonly proof: readonly SignedObject[];
-  /** Objects in its block that its own key, or ours, did not sign. A peer that shows such is refused. */
+  /** Objects in its resume block with invalid signatures. Such a peer is refused. */
   readonly forged: string | undefined;
 }
 

@@ -113,7 +113,7 @@ export function genesisPosition(
 
 /** Our own direction after a reconnect. */
 export type SendingDecision =
-  /** Go on with this chain; send `message` as the first frame where frames were lost. */
+  /** Continue this chain. If frames were lost, send `message` first. */
   | { readonly kind: 'send'; readonly chain: LinkChain; readonly message: Void | null }
   /** The peer claims to have received something else than was sent. */
   | { readonly kind: 'mismatch'; readonly why: string };

@@ -16,7 +16,7 @@ import { fingerprintOf } from './identity-text.ts';
 /** Random bytes needed: static secret and next seed. */
 export const ROTATION_RANDOM_BYTES = 64;
 
-/** The identity after a rotation, what must be stored of it, and the event that peers are told. */
+/** The identity after a rotation, its stored form, and the event to send to peers. */
 export interface Rotated {
   readonly kind: 'rotated';
   readonly identity: Identity;

@@ -71,7 +71,6 @@ export interface LiveFacts {
   readonly openMs: Millis;
 }
 
-/** All that is known of one request. */
 export function commandView(ledger: Ledger, state: RequestState, live?: LiveFacts): CommandView {
   const { request, order, decided, at, index } = state;
   const electorate = electorateOf(ledger);

@@ -15,7 +15,7 @@ export function addressText(address: Address): string {
   return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }
 
-/** How an IPv6 literal looks, zone included. Whether it is one is for the socket to say. */
+/** The rough form of an IPv6 literal with its zone. The socket validates it. */
 const IPV6_LITERAL = /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(?:%[A-Za-z0-9_.-]+)?$/;
 
 /** Parse `host:port`, `[v6]:port` or a bare host with a default port; `undefined` where it is none of these. */
@@ -68,8 +68,8 @@ function isLocalIpv4(parts: readonly number[]): boolean {
 }
 
 /**
- * Whether somebody stands in between: on one link nothing translates addresses, so where the other end sees us must be
- * where we are. Undefined for two addresses of different links (a router may translate there) and for host names.
+ * Whether the connection is relayed: within one subnet there is no NAT, so the peer must see this node at its own address. Undefined for host names and
+ * for addresses in different subnets.
  */
 export function isRelayed(seenAt: string, local: string): boolean | undefined {
   const [seen, own] = [literal(seenAt), literal(local)];
@@ -88,7 +88,7 @@ function isLoopback(text: string): boolean {
   return text === '::1' || text.startsWith('127.');
 }
 
-/** What two addresses of one link have in common, as most links are cut: a /24, or a /64. */
+/** The assumed subnet of an address: its /24 or /64. */
 function linkOf(text: string): string {
   return text.includes(':') ? sourceKey(text) : text.split('.').slice(0, 3).join('.');
 }

@@ -1,13 +1,13 @@
 /**
- * Whom to dial, and when. Members are dialled by the node with the lower identity at once and by the other one two
- * seconds later; unanswered dials back off with jitter. Pure: answers with the dials that are due, opens nothing.
+ * Schedules dials. The node with the lower identity dials at once, and the other one two seconds later. Failed dials back off with jitter. Pure: it
+ * returns the dials that are due.
  */
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Address, addressText } from './address-policy.ts';
 import { MEMBERSHIP_LIMITS as LIMITS } from './limits.ts';
 
-/** What a dial is meant to reach: a member by identity, or whoever listens at a hinted address. */
+/** A member by identity, or any agent at a hinted address. */
 export type DialTarget = { readonly kind: 'member'; readonly id: string } | { readonly kind: 'hint'; readonly key: string };
 
 interface Target {
@@ -81,7 +81,7 @@ export class DialPlan {
     return entry !== undefined && entry.failures >= Math.max(LIMITS.absentFailures, entry.addresses.length);
   }
 
-  /** The target is busy and said when to come back. That is no failure. */
+  /** A busy target has sent a retry-after, which is not a failure. */
   retryAfter(of: DialTarget, waitMs: Millis, now: Millis): void {
     const entry = this.#targets.get(keyOf(of));
     if (entry === undefined || entry.linked) return;
@@ -221,7 +221,7 @@ export class DialPlan {
     return entry !== undefined && !entry.linked && entry.failures > 0;
   }
 
-  /** Try again at this moment, whatever the back-off says; not while a link is open. */
+  /** Dials at this time regardless of the back-off, unless a link is open. */
   soon(id: string, at: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined || entry.linked || entry.dialling) return;

@@ -110,12 +110,12 @@ export class Swarm {
     return this.#node.mesh?.log.config.voters ?? [];
   }
 
-  /** Who leads, as far as this node knows. */
+  /** The current leader, if known. */
   get leader(): string | null {
     return this.#node.mesh?.log.leader ?? null;
   }
 
-  /** For how long this node may act alone for its mesh (C-60); 0 for not at all. */
+  /** The remaining leader lease (C-60); 0 without one. */
   leaseMs(now: Instant): Millis {
     return this.#node.mesh?.log.leaseMs(now) ?? 0;
   }
@@ -125,7 +125,7 @@ export class Swarm {
     return this.#node.mesh?.log ?? null;
   }
 
-  /** The mesh's log as far as it is committed here, packed, the genesis or a snapshot first: what `auditLog` reads. */
+  /** The committed log in the packed form that `auditLog` reads, starting with the genesis or a snapshot. */
   log(): readonly Uint8Array[] {
     const { log } = this.#node.mesh ?? { log: null };
     const snapshot = log?.snapshot?.stored;
@@ -282,7 +282,7 @@ export class Swarm {
     return fx.take();
   }
 
-  /** Move what the touched sessions produced into the effects. */
+  /** Collects the output of the sessions that this step touched. */
   #collect(): void {
     for (const session of this.#node.touched) {
       const out = session.takeOutput();

@@ -44,7 +44,7 @@ export interface Ticket<Item extends QueuedJob = QueuedJob> {
   readonly node: string | null;
 }
 
-/** What has to survive a restart about a task. */
+/** The persistent state of a task. */
 export interface Entry extends Ticket<Job> {
   /** The dismissals that their nodes have not acknowledged. */
   readonly dismissals: readonly Dismissal[];

@@ -78,7 +78,7 @@ export class WorkQueue {
       this.#queue.restore(ticket);
       this.#lines.set(ticket.job.id, { ...newLine(ticket, now), dismissals, isKept: true, seenAt: now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax });
     }
-    for (const { job } of this.#queue.waiting()) this.#paused.set(job.wish, now); // the first look begins them
+    for (const { job } of this.#queue.waiting()) this.#paused.set(job.wish, now); // the first tick starts them
   }
 
   /** The ids of waiting jobs, the next first. */
@@ -86,12 +86,12 @@ export class WorkQueue {
     return [...this.#queue.waiting()].map(({ job }) => job.id);
   }
 
-  /** Everything that is not over. */
+  /** All unfinished jobs. */
   get entries(): readonly Entry[] {
     return [...this.#lines.values()].map(entryOf);
   }
 
-  /** When the next `look` is due, however much happens until then. */
+  /** When the next `look` tick is due. Other inputs do not postpone it. */
   get wakeAt(): Millis {
     for (const { ticket, dismissals } of this.#lines.values())
       if (dismissals.length > 0 || (ticket.phase === 'running' && ticket.job.repeatable)) return this.#lookedAt + LIMITS.lookMs;

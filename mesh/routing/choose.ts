@@ -6,7 +6,6 @@ import { ROUTING_LIMITS } from './limits.ts';
 import type { NodeFacts } from './node-facts.ts';
 import type { Term } from './terms.ts';
 
-/** What is asked for. */
 export interface Request {
   readonly needs: readonly Term[];
   readonly preferences: readonly Term[];
@@ -24,7 +23,7 @@ export interface Merits {
   readonly nearness: number;
 }
 
-/** A node that has all that is needed. */
+/** A node that meets all needs. */
 export interface Candidate {
   readonly node: NodeFacts;
   readonly merits: Merits;
@@ -40,9 +39,9 @@ export interface Miss {
 export interface Choice {
   /** The best first. */
   readonly ranked: readonly Candidate[];
-  /** How many have all that is needed. */
+  /** The number of nodes that meet all needs. */
   readonly fitting: number;
-  /** Why the first and not the second; null where nobody fits. */
+  /** The factor that ranked the first node above the second; null if none fits. */
   readonly deciding: string | null;
   /** If no node fits, what each lacks, closest first. */
   readonly misses: readonly Miss[];
@@ -65,7 +64,7 @@ export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
   if (fitting.length === 0) return { ranked: [], fitting: 0, deciding: null, misses: nearestMisses(nodes, request.needs) };
   const candidates = fitting.map((node) => candidateOf(node, request.preferences));
   const best = candidates.reduce((most, { score }) => Math.max(most, score), -Infinity);
-  // Of many equals only those that can come first need an order among each other.
+  // Break ties only among the nodes that can reach the top.
   const top = candidates.length <= ROUTING_LIMITS.rankedMax ? candidates : contenders(candidates, best);
   const ranked = inOrder(top, request.seed);
   return { ranked: ranked.slice(0, ROUTING_LIMITS.rankedMax), fitting: fitting.length, deciding: decidingOf(ranked[0], ranked[1]), misses: [] };
@@ -122,7 +121,7 @@ function fits(node: NodeFacts, needs: readonly Term[]): boolean {
   );
 }
 
-/** Everything that keeps a node from doing it. */
+/** All reasons why a node cannot take the work. */
 export function missesOf(node: NodeFacts, needs: readonly Term[]): readonly string[] {
   const misses = needs.flatMap((need) => need.miss(node) ?? []);
   if (!node.trusted && !needs.some(isAboutTrust))
@@ -146,7 +145,7 @@ function candidateOf(node: NodeFacts, preferences: readonly Term[]): Candidate {
   const merits: Merits = {
     preferences: 1_000 * preferences.filter((preference) => preference.miss(node) === null).length,
     health: -300 * node.troubles.length,
-    // In quarters: a process that comes and goes does not change the choice.
+    // In quarters, so that a short-lived process does not change the choice.
     load: node.busyPercent === null ? 0 : -50 * Math.min(8, Math.floor(node.busyPercent / 25)),
     trust: 5 * Math.floor(node.trust * 10),
     room: 5 * (magnitude(node.cores) + magnitude(node.memoryBytes / 2 ** 30)),
@@ -171,7 +170,7 @@ function contenders(candidates: readonly Candidate[], best: number): Candidate[]
   return found;
 }
 
-/** FNV-1a: an order among equals that differs from request to request. */
+/** FNV-1a, for a tie-break that differs between requests. */
 function placeOf(seed: string, aid: string): number {
   let hash = 0x81_1c_9d_c5;
   for (const text of [seed, aid]) for (let at = 0; at < text.length; at += 1) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01_00_01_93);

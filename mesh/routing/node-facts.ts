@@ -1,10 +1,10 @@
 /** The facts about a node that placement uses: its capabilities, its conditions, and the requesting node's trust in it. */
 
-/** One node, as the node that asks sees it. */
+/** One node, as the requesting node sees it. */
 export interface NodeFacts {
   readonly aid: string;
   readonly name: string;
-  /** The node that asks. */
+  /** It is the requesting node. */
   readonly self: boolean;
   readonly online: boolean;
   readonly arch: string;
@@ -21,6 +21,6 @@ export interface NodeFacts {
   /** Why it may not, with the command that resolves it. */
   readonly remedy?: string | null;
   readonly troubles: readonly { readonly kind: string; readonly critical: boolean }[];
-  /** Share of its processors in use, percent; null where nobody has asked it. */
+  /** CPU use in percent; null if it was not asked. */
   readonly busyPercent: number | null;
 }

@@ -1,23 +1,23 @@
 /**
- * Needs and preferences, one vocabulary for both: `cores=4`, `memory=2G`, `disk=10G`, `trust=0.6` are the least that is wanted,
- * `arch=arm64` is exact, `gpu` and any other word is a skill, any other `key=value` a label. Pure.
+ * Parses needs and preferences. `cores=4`, `memory=2G`, `disk=10G` and `trust=0.6` are minimums, and `arch=arm64` is exact. `gpu` and any other word is
+ * a skill, and any other `key=value` a label. Pure.
  */
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { formatBytes, parseBytes } from '#core/terminal/size.ts';
 import { ROUTING_LIMITS } from './limits.ts';
 import type { NodeFacts } from './node-facts.ts';
 
-/** Something wanted of a node. */
+/** One need or preference. */
 export interface Term {
   /** As it was written. */
   readonly text: string;
-  /** What is wanted, the part before `=`. */
+  /** The part before `=`. */
   readonly what: string;
-  /** What is missing, as in `trust 0.42 < 0.60`; null where the node has it. */
+  /** The shortfall, such as `trust 0.42 < 0.60`; null if the node meets the term. */
   readonly miss: (node: NodeFacts) => string | null;
 }
 
-/** What is counted, besides skills and labels. */
+/** The numeric terms. */
 export const RESOURCES = ['cores', 'memory', 'disk', 'trust', 'arch', 'gpu'] as const;
 
 /** Read `cores=4,memory=2G,ai-inference`; terms are separated by commas or blanks. */
@@ -63,7 +63,7 @@ function atLeast(text: string, what: string, least: Parsed<number>, of: (node: N
   return parsed({ text, what, miss: (node) => (of(node) >= value ? null : `${what} ${words(of(node))} < ${words(value)}`) });
 }
 
-/** Down, never up: 0.599 is not shown as the 0.60 that it has not reached. */
+/** Rounds down, so that 0.599 is not shown as 0.60. */
 function twoDigits(value: number): string {
   return (Math.floor(value * 100) / 100).toFixed(2);
 }

@@ -23,7 +23,7 @@ interface Source {
   suppressed: number;
 }
 
-/** Why a connection or a handshake is turned away. */
+/** Why a connection or a handshake is refused. */
 export type GateRefusal =
   'half-open' | 'half-open-source' | 'half-open-machine' | 'connection-rate' | 'connection-rate-machine' | 'connections' | 'handshake-budget';
 
@@ -54,7 +54,7 @@ export class ConnectionGate {
     return this.#sources.size;
   }
 
-  /** A connection came in; when admitted it counts as half-open until {@link opened} or {@link abandoned}. */
+  /** Admits or refuses a new connection. An admitted one is half-open until {@link opened} or {@link abandoned}. */
   arrive({ source, machine, known }: Caller, now: Millis): GateRefusal | undefined {
     const entry = this.#source(source, now);
     const behind = machine === source ? null : this.#source(machineKey(machine), now);
@@ -70,7 +70,7 @@ export class ConnectionGate {
     return undefined;
   }
 
-  /** A handshake wants the public-key part done. A known address may use both halves of the budget. */
+  /** Charges the public-key work of one handshake. A known address may use both halves of the budget. */
   spend(known: boolean, now: Millis): boolean {
     return (known && this.#members.take(1, now)) || this.#strangers.take(1, now);
   }

@@ -13,19 +13,17 @@ import type { FarewellCode, RefusalCode } from '#mesh/wire/refusal.ts';
 import type { LevelRate } from './limits.ts';
 import type { LinkStart } from './link.ts';
 
-/** What a connection is opened with. */
 export interface SessionOptions {
   readonly id: number;
   readonly initiator: boolean;
   readonly remote: Address;
-  /** Initiator only: how it wants in. */
+  /** Initiator only: the admission mode that it requests. */
   readonly mode: HelloMode;
   readonly tokenId: Uint8Array | null;
   readonly psk: Uint8Array | null;
   readonly rates: readonly LevelRate[];
 }
 
-/** Where a connection stands. */
 export type SessionState = 'opening' | 'open' | 'closed';
 
 /** One connection, as its host knows it. */
@@ -43,7 +41,7 @@ export interface SessionHandle {
   readonly tokenId: Uint8Array | null;
 }
 
-/** This node, as it proves itself. */
+/** This node's identity and credentials. */
 export interface LocalIdentity {
   readonly aid: Aid;
   readonly text: AidText;
@@ -63,7 +61,7 @@ export interface PeerIdentity {
   readonly boot: Boot;
 }
 
-/** A refusal with its particulars. */
+/** A refusal with its details. */
 export interface Rejection {
   readonly kind: 'refuse';
   readonly code: RefusalCode;
@@ -73,22 +71,21 @@ export interface Rejection {
   readonly retryAfterMs?: Millis;
 }
 
-/** What a responder's node says to a HELLO. */
+/** The responder's verdict on a HELLO. */
 export type HelloVerdict = { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array } | Rejection;
 
-/** What a node says to a proven peer. */
+/** The verdict on an authenticated peer. */
 export type PeerVerdict = { readonly kind: 'accept'; readonly accept: Accept; readonly link: LinkStart } | { readonly kind: 'wait' } | Rejection;
 
-/** Why and by whom a connection ended. */
+/** Why a connection ended, and which side ended it. */
 export interface Ending {
   readonly by: 'us' | 'peer' | 'network';
   readonly code: RefusalCode | FarewellCode | null;
   readonly why: string;
-  /** What came with a REJECT; unsealed ones may come from anybody on the path. */
+  /** The contents of a REJECT. An unencrypted one may be forged on the path. */
   readonly reject?: Reject & { readonly sealed: boolean };
 }
 
-/** What a connection needs from its node, and tells it. */
 export interface SessionHost {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
@@ -99,7 +96,7 @@ export interface SessionHost {
   onHello(session: SessionHandle, hello: Hello): HelloVerdict;
   /** Initiator: the responder's HELLO came; a refusal ends the attempt. */
   onHelloAnswer(session: SessionHandle, hello: Hello): Rejection | undefined;
-  /** Responder: public-key work is about to be done for a stranger; false refuses with RATE_LIMIT. */
+  /** Responder: called before public-key work for an unauthenticated peer; false refuses with RATE_LIMIT. */
   maySpendHandshake(session: SessionHandle): boolean;
   /** Responder: when a caller that found no budget should try again. */
   retryAfterMs?(session: SessionHandle): Millis;
@@ -119,7 +116,7 @@ export interface SessionHost {
   onOpen(session: SessionHandle, accept: Accept): void;
   /** One message, in order. */
   onMessage(session: SessionHandle, message: LinkMessage): void;
-  /** A call, in order; it lies in the record, which stays as it is. */
+  /** A call, in order. It is a view into the frame, which is not reused. */
   onCall(session: SessionHandle, call: ReqInPlace, record: Uint8Array): void;
   /** An answer, in order; as {@link onCall}. */
   onAnswer(session: SessionHandle, answer: ResInPlace, record: Uint8Array): void;
@@ -134,7 +131,7 @@ export interface SessionHost {
   /** The establishment log we hold of an identity, by identity or by the digest of its newest event. */
   establishedOf(aid: Aid): Established | undefined;
   establishedByHead(head: Uint8Array): Established | undefined;
-  /** Somebody proved a key of this identity that a later rotation has replaced; it is turned away. */
+  /** A peer authenticated with a key that a rotation has replaced, and is refused. */
   onOldKey(session: SessionHandle, aid: Aid, why: string): void;
   /** An identity has equivocated, as its own signatures prove. */
   onEquivocation(session: SessionHandle, aid: Aid, proof: readonly SignedObject[], why: string): void;
@@ -144,7 +141,7 @@ export interface SessionHost {
   membershipRecord(): Uint8Array | null;
   /** The owner's resolution that this machine is the original, while a copy keeps it out; normally null. */
   ownResolution(): SignedObject | null;
-  /** What this machine is called, told to whoever may admit it. */
+  /** This machine's name, sent when it asks for admission. */
   hostName(): string;
   /** Tag that our own HELLO carries for this mode. */
   helloTag(mode: HelloMode): Uint8Array;

@@ -25,11 +25,11 @@ export function logPiece(aid: Aid, events: readonly EstablishmentEvent[], from: 
   return { kind: 'est', aid, from, events: piece };
 }
 
-/** The side whose log is asked for. */
+/** The side that serves its establishment log. */
 export class LogServer {
   #served = 0;
 
-  /** The answer; undefined where the peer asks for what it may not have, or has had. */
+  /** Undefined if the peer asks for events that it may not have, or has already been sent. */
   answer(fetch: EstFetch, own: Established): Est | undefined {
     if (!bytesEqual(fetch.aid, own.aid) || fetch.from !== this.#served || fetch.from >= own.events.length) return undefined;
     const piece = logPiece(own.aid, own.events, fetch.from, LIMITS.logPieceBytesMax);
@@ -53,7 +53,7 @@ export class LogFetch {
     return this.events.length === this.#count;
   }
 
-  /** What to ask for now. */
+  /** The next request. */
   get request(): EstFetch {
     return { kind: 'est-fetch', aid: this.#aid, from: this.events.length };
   }

@@ -29,7 +29,7 @@ const HANDSHAKE_OVERHEAD_BYTES = 96;
 /** HS1 and HS2 begin with the key that was drawn for this handshake. */
 const EPHEMERAL_BYTES = 32;
 
-/** What the handshake asks of the connection it is part of. */
+/** The handshake's interface to its connection. */
 export interface OpeningPort extends SessionHandle {
   peer: PeerIdentity | null;
   /** Write one frame that is not chained; returns its bytes. */
@@ -44,7 +44,7 @@ export interface OpeningPort extends SessionHandle {
   open(peer: PeerIdentity, channel: SealedChannel, start: LinkStart, theirs: Accept): void;
 }
 
-/** A payload whose sender's log has to be fetched before it can be believed. */
+/** A payload that cannot be verified until its sender's log is fetched. */
 interface Unproved {
   readonly role: HandshakeRole;
   readonly payload: HandshakePayload;
@@ -91,7 +91,7 @@ export class Opening {
     return this.#received;
   }
 
-  /** Initiator: say HELLO. */
+  /** Initiator: sends HELLO. */
   start(): void {
     const { mode, tokenId } = this.#options;
     const meshTag = this.#host.helloTag(mode);
@@ -394,7 +394,7 @@ export class Opening {
     return undefined;
   }
 
-  /** Who sent this payload? Goes on, turns it away, or fetches its log first. */
+  /** Identifies the payload's sender, then continues, refuses, or fetches the sender's log first. */
   #examine(role: HandshakeRole, payload: HandshakePayload, fetched: readonly EstablishmentEvent[] | null): void {
     const noise = this.#noise();
     const proof = verifyHandshakePayload(this.#host.crypto, payload, {

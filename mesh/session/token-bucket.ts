@@ -1,7 +1,7 @@
 /** A token bucket. The caller passes the time. */
 import type { Millis } from '#core/time/time.ts';
 
-/** Tokens come back at a steady rate up to a bound; what is not there yet can be waited for. */
+/** A token bucket whose level may go negative; the caller then waits. */
 export class TokenBucket {
   #perSecond: number;
   #burst: number;
@@ -43,13 +43,13 @@ export class TokenBucket {
     this.#burst = burst;
   }
 
-  /** Whether nothing has been taken for so long that the bucket need not be remembered. */
+  /** Whether it has been idle for long enough to be dropped. */
   isFull(now: Millis): boolean {
     this.#fill(now);
     return this.#level >= this.#burst;
   }
 
-  /** Whether at least half of the burst is there. */
+  /** Whether at least half of the burst is available. */
   isHalfFull(now: Millis): boolean {
     this.#fill(now);
     return this.#level * 2 >= this.#burst;

@@ -1,6 +1,4 @@
-/**
- * What a trust history is made of. Times are spans of the observer's monotonic clock.
- */
+/** The events of a trust history. Times are spans of the observer's monotonic clock. */
 import type { Millis } from '#core/time/time.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 

@@ -73,7 +73,7 @@ export function explainBeginning({ base }: TrustHistory, profile: TrustProfile):
     : `The first ${spanText(base.elapsedMs)} are summarised: trust was ${number(scoreOf(base, profile))}.`;
 }
 
-/** What the number consists of, the number, and what it permits. */
+/** The score's components, the score, and the rights that it gives. */
 export function explainResult(history: TrustHistory, profile: TrustProfile): readonly string[] {
   let state = history.base;
   for (const event of history.events) state = applyEvent(state, event, profile);

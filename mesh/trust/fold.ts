@@ -20,7 +20,6 @@ export interface BreakWindow {
   readonly count: number;
 }
 
-/** Where a peer stands. */
 export type Standing = 'clear' | 'frozen' | 'contested' | 'convicted';
 
 /** Everything that the score and later events depend on. */

@@ -29,7 +29,7 @@ export class PeerTrust {
   #state: TrustState;
   #unsettled: BreakClass | null;
 
-  /** Continue a stored history, or begin with a stranger. */
+  /** Continues a stored history, or starts an empty one. */
   constructor(profile: TrustProfile, history: TrustHistory = NEW_HISTORY) {
     this.profile = profile;
     this.#history = history;

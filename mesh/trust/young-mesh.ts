@@ -1,7 +1,6 @@
 /**
- * θ_eff, the threshold for approving in a young mesh: nobody can have earned 0.60 in a mesh that is an
- * hour old, so it grows with the mesh: min(0.60, 0.8·S*(age)). Founders can work from minute one, and a later newcomer is
- * always behind them.
+ * θ_eff, the score needed to approve in a young mesh. No member can earn 0.60 within an hour, so the threshold grows with the mesh's age: min(0.60,
+ * 0.8·S*(age)). Founders meet it from the start, and later members lag behind them.
  */
 import type { Millis } from '#core/time/time.ts';
 import type { TrustProfile } from './profiles.ts';

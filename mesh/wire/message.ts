@@ -11,7 +11,7 @@ export interface SignedBytes {
   readonly sig: Uint8Array;
 }
 
-/** How the initiator wants in: 0 as a member, 1 with a token, 2 by a person's approval. */
+/** The admission mode: 0 as a member, 1 with a token, 2 by manual approval. */
 export type HelloMode = 0 | 1 | 2;
 
 /** First frame in each direction, in plaintext; both are part of the handshake's prologue. */
@@ -45,9 +45,9 @@ export interface ResumeBlock {
   readonly ownCheckpoint: SignedBytes | null;
   /** Your newest checkpoint that I hold, signed by you. */
   readonly peerCheckpoint: SignedBytes | null;
-  /** Where my sending stands. */
+  /** The sender's send position. */
   readonly sent: Position;
-  /** How far I have received from you; null when I know nothing of you. */
+  /** The sender's receive position; null if it has no history with the peer. */
   readonly received: Position | null;
 }
 
@@ -88,7 +88,7 @@ export interface Accept {
   /** `member`, `voter`, `observer`, `lobby`, … */
   readonly role: string;
   readonly verdict: ResumeVerdict;
-  /** The responder's only: it learns who the initiator is too late for its handshake payload. */
+  /** Only from the responder, which learns the initiator's identity after sending its handshake payload. */
   readonly resume: ResumeBlock | null;
   readonly limits: { readonly payloadBytesMax: number; readonly framesPerSecond: number; readonly bytesPerSecond: number };
   /** Genesis and signed membership record for a joiner; opaque here. */
@@ -265,7 +265,7 @@ export interface AdmitReq {
   readonly capabilities: Uint8Array;
 }
 
-/** To the lobby: where the request stands. */
+/** The state of a request in the lobby. */
 export interface AdmitStatus {
   readonly kind: 'admit-status';
   readonly state: 'waiting' | 'approved' | 'denied' | 'expired';

@@ -35,7 +35,6 @@ export const cardOptions: readonly OptionSpec[] = [
   ...writeOptions,
 ];
 
-/** What the making of one card needs. */
 interface Bench extends Workbench {
   readonly invocation: Invocation;
   readonly context: VerbContext;

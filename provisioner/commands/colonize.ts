@@ -1,4 +1,4 @@
-/** `provision HOST…`, `--inventory`, and the second half of `--scan`: colonize the named hosts and say how it went. */
+/** Provisions the hosts of `provision HOST…`, `--inventory` or `--scan`, and reports the results. */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -96,7 +96,7 @@ function parseParallel(text: string): Parsed<number> {
   return Number.isInteger(number) && number >= 1 && number <= parallelMax ? parsed(number) : problem(`'${text}' is not a number from 1 to ${parallelMax}`);
 }
 
-/** Nobody waits longer for a machine to say its name, and a scan of no time sees nothing. */
+/** The range of a scan's duration. */
 const scanMsMin = 1_000;
 const scanMsMax = 600_000;
 

@@ -17,7 +17,7 @@ import type { Workbench } from './workbench.ts';
 
 const timeoutMsDefault = 10_000;
 
-/** Scan; and with a terminal or `--yes`, go on to colonize. */
+/** Scans, and then provisions if there is a terminal or `--yes`. */
 export async function scanAndChoose(invocation: Invocation, context: VerbContext, bench: Workbench): Promise<ExitCode> {
   const { output } = context;
   const timeout = invocation.value('timeout');
@@ -93,7 +93,7 @@ export function hostOfRow(row: HostRow, user: string | null): NamedHost {
   return { label: row.name ?? row.address, host: row.address, user, port: row.sshPort === 22 ? null : row.sshPort, passwordFile: null, sudoPasswordFile: null };
 }
 
-/** What the agent of this machine knows of its mesh: the tag to recognise members by, and their architectures. */
+/** From the local agent: the mesh's tag, which identifies members, and their architectures. */
 async function ownMesh(): Promise<{ readonly tag: string | null; readonly arch: ReadonlyMap<string, string> }> {
   const here = sessionHere();
   const [status, nodes] = await Promise.all(

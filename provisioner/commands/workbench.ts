@@ -1,4 +1,4 @@
-/** What every verb of `provision` works with, made once per run from the command line and the terminal. */
+/** The context that all commands of `provision` share, built once per run. */
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

@@ -3,7 +3,7 @@ import makers from './makers.json' with { type: 'json' };
 
 const byPrefix = new Map(Object.entries(makers));
 
-/** The maker, or null; addresses a machine made up itself (random, local) have none. */
+/** Null if unknown, as for random and locally administered addresses. */
 export function makerOf(mac: string): string | null {
   return byPrefix.get(mac.toLowerCase().replaceAll(':', '').slice(0, 6)) ?? null;
 }

@@ -29,7 +29,7 @@ export class SightingMerge {
   readonly #memberArch: ReadonlyMap<string, string>;
   dropped = 0;
 
-  /** `ownMeshTag` tells members from foreign meshes; `ownAddresses` are not listed; `memberArch` is what our mesh knows, by fingerprint. */
+  /** `ownMeshTag` distinguishes members from foreign meshes. `ownAddresses` are not listed. `memberArch` has the members' architectures by fingerprint. */
   constructor(options: {
     readonly ownMeshTag: string | null;
     readonly operatedMeshTags?: readonly string[];
@@ -41,7 +41,7 @@ export class SightingMerge {
     this.#memberArch = options.memberArch ?? new Map();
   }
 
-  /** Take one sighting in; true when it changed what is known. */
+  /** Adds a sighting, and returns whether anything changed. */
   absorb(sighting: Sighting): boolean {
     if (this.#ownAddresses.has(sighting.address)) return false;
     const known = this.#known.get(sighting.address);
@@ -56,7 +56,7 @@ export class SightingMerge {
     return known === undefined || JSON.stringify(host) !== before;
   }
 
-  /** Addresses known so far, for sources that look closer. */
+  /** The known addresses, for further probes. */
   addresses(): readonly string[] {
     return [...this.#known.keys()];
   }
@@ -159,7 +159,7 @@ function update(host: Known, sighting: Sighting): void {
   }
 }
 
-/** `pi.local.` → `pi`; null for what is no host name (it would be shown, and names come from strangers). */
+/** `pi.local.` → `pi`; null for an invalid host name, since names are untrusted and are displayed. */
 function shortName(name: string | null): string | null {
   const short = name?.replace(/\.$/, '').replace(/\.local$/i, '');
   return short !== undefined && /^[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/.test(short) ? short : null;

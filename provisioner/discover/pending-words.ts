@@ -10,7 +10,7 @@ export function pendingWords({ state, fingerprint, pending }: AgentProperties): 
   return [...lobby, ...why, ...(machine.length === 0 ? [] : [machine.join(', ')])].join('; ');
 }
 
-/** Model, memory and hardware address, as far as told. */
+/** Model, memory and hardware address, if advertised. */
 export function machineWords(pending: PendingProperties | null): readonly string[] {
   if (pending === null) return [];
   const { model, memoryMebibytes, mac } = pending;

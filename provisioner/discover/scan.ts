@@ -157,7 +157,7 @@ function recordSightings(records: readonly MdnsRecord[], from: string): readonly
     if (record.type === 'A') return record.data === from ? [{ kind: 'name', address: from, name: record.name }] : [{ kind: 'heard', address: from }];
     if (record.type !== 'PTR') return [];
     const address = addressOfReverse(record.name);
-    // A machine may speak for its own address only.
+    // Accept a record only from the address that it describes.
     return address !== null && address === from ? [{ kind: 'name', address, name: record.data }] : [{ kind: 'heard', address: from }];
   });
 }

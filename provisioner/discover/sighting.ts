@@ -2,7 +2,7 @@
 import type { AgentProperties } from './mdns/txt.ts';
 
 export type Sighting =
-  /** Anything at all was heard from this address. */
+  /** Any packet from this address. */
   | { readonly kind: 'heard'; readonly address: string }
   | {
       readonly kind: 'service';

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { bannerIn } from './banner.ts';
 import type { Sighting } from './sighting.ts';
 
-/** A server on the LAN that has said nothing by then will not. */
+/** The timeout for a banner. */
 export const lookTimeoutMs = 2_500;
 const bannerBytesMax = 4_096;
 
@@ -48,7 +48,7 @@ export class SshLooker {
     this.#openMax = options.openMax;
   }
 
-  /** Look at this port, once per run. */
+  /** Probes this port, once per run. */
   look(address: string, port: number): void {
     const key = `${address} ${port}`;
     if (this.#asked.has(key) || this.#stopped) return;

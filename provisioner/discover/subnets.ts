@@ -1,4 +1,4 @@
-/** Which addresses a scan may ask about: directly attached private networks, and no larger than a household or workshop needs. Pure. */
+/** The subnets that a scan may sweep: directly attached private networks of limited size. Pure. */
 import { ipv4Number, type InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
 /** A /22 has 1 022 hosts; larger networks are looked at by mDNS and the neighbour table only. */
@@ -11,7 +11,7 @@ export interface Subnet {
   readonly hosts: readonly string[];
 }
 
-/** The subnets of usable interfaces that may be looked through, and why others may not. */
+/** The subnets that may be swept, and why others may not. */
 export function subnetsOf(verdicts: readonly InterfaceVerdict[]): { readonly subnets: readonly Subnet[]; readonly skipped: readonly string[] } {
   const subnets: Subnet[] = [];
   const skipped: string[] = [];
@@ -41,12 +41,12 @@ export function isPrivate(address: number): boolean {
   return inside('10.0.0.0', 8) || inside('172.16.0.0', 12) || inside('192.168.0.0', 16) || inside('169.254.0.0', 16);
 }
 
-/** The name to ask for when the host name of an address is wanted. */
+/** The name for a reverse lookup. */
 export function reverseName(address: string): string {
   return `${address.split('.').reverse().join('.')}.in-addr.arpa`;
 }
 
-/** The address a reverse name speaks of; null for other names. */
+/** The address in a reverse-lookup name; null for other names. */
 export function addressOfReverse(name: string): string | null {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.in-addr\.arpa\.?$/i.exec(name);
   return match === null ? null : `${match[4] ?? ''}.${match[3] ?? ''}.${match[2] ?? ''}.${match[1] ?? ''}`;

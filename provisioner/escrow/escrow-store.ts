@@ -15,7 +15,7 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument, readIdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { homeFolder } from '#provisioner/os/account.ts';
 
-/** What a file holds: the document, the host it was taken from, when. */
+/** The contents of a file: the identity document, its source host and the time. */
 export interface EscrowFile extends IdentityDocument {
   readonly nextKey: string;
   /** As the host was named on the command line. */

@@ -1,6 +1,6 @@
 /**
- * Perform a plan on one host: steps in order, the lease renewed meanwhile, and everything taken back when one fails or
- * the person stops. When the host cannot be reached any more the target's own guard does the same (`target-scripts.ts`).
+ * Executes a plan on one host while renewing its lease, and rolls back if a step fails or the user interrupts. If the host becomes unreachable, its
+ * guard process rolls back instead (`target-scripts.ts`).
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -15,7 +15,7 @@ import { clearLeftovers, closeStaging, openStaging } from './staging.ts';
 import { upgradeAgent } from './upgrade.ts';
 import { leaseScript, revertScript, rollbackScript } from './target-scripts.ts';
 
-/** All steps, or a fault after everything begun was taken back. */
+/** Runs all steps, or rolls back and throws. */
 export async function execute(steps: readonly Step[], run: HostRun): Promise<void> {
   const ended = new AbortController();
   const lease = renewLease(run, ended.signal);
@@ -71,7 +71,7 @@ function perform(step: Step, run: HostRun): Promise<void> {
   }
 }
 
-/** Runs beside the steps; a renewal that fails is noticed by the step that runs meanwhile, not here. */
+/** A failed renewal is ignored here, because the running step fails too. */
 async function renewLease(run: HostRun, ended: AbortSignal): Promise<void> {
   for (let count = 1; !ended.aborted; count += 1) {
     try {
@@ -86,7 +86,7 @@ async function renewLease(run: HostRun, ended: AbortSignal): Promise<void> {
   }
 }
 
-/** Both sides: the target's undo scripts, the sponsor's invitation. Returns the fault with what is now true. */
+/** Runs the target's undo scripts and revokes the invitation. Returns the fault with its updated effect. */
 async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
   const invitation = run.invitation;
   if (invitation !== null && run.sponsor !== null) await quietly(() => run.sponsor?.revoke(invitation.tokenId));
@@ -107,7 +107,7 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
   });
 }
 
-/** Taking back is done as far as the world allows; a second failure must not hide the first. */
+/** Best effort: a failed rollback must not hide the first fault. */
 async function quietly<Value>(act: () => Promise<Value> | undefined): Promise<Value | null> {
   try {
     return (await act()) ?? null;

@@ -1,4 +1,4 @@
-/** Checking the copy, noting the manifest, and putting executable and service in place. */
+/** Verifies the upload, writes the manifest, and installs the executable and the service. */
 import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -8,7 +8,7 @@ import { installScript, manifestScript, serviceScript, verifyScript } from '#pro
 import { executablePath, manifestPath, stateDir } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 
-/** Compare what lies on the target with what was meant, before anything is executed. */
+/** Verifies the upload's checksum before anything is executed. */
 export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): Promise<void> {
   const result = await mustRun(run, 'verifying the agent', verifyScript, [stagingOf(run)], { timeoutMs: verifyTimeoutMs });
   const digest = result.stdout.trim().split(/\s+/)[0] ?? '';
@@ -16,17 +16,17 @@ export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): P
     throw new Fault('RN-PROV-020', `the agent on ${run.label} has SHA-256 ${digest.slice(0, 64)}; expected ${step.image.sha256}`);
 }
 
-/** The note for undo, before the first thing is created that it lists. */
+/** Writes the manifest for undo, before any file that it lists is created. */
 export async function writeManifest(step: StepOf<'write-manifest'>, run: HostRun): Promise<void> {
   await mustRun(run, 'writing the manifest', manifestScript, [stagingOf(run), stateDir, manifestPath], { stdin: `${JSON.stringify(step.manifest)}\n` });
 }
 
-/** One rename: the executable is there in full or not at all. */
+/** An atomic rename. */
 export async function installExecutable(run: HostRun): Promise<void> {
   await mustRun(run, 'installing the executable', installScript, [stagingOf(run), executablePath]);
 }
 
-/** The agent installs and starts its own service; it knows the system's ways better than we do. */
+/** The agent installs and starts its own service. */
 export async function installService(step: StepOf<'install-service'>, run: HostRun): Promise<void> {
   await mustRun(run, 'installing the service', serviceScript, [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created], {
     timeoutMs: serviceTimeoutMs,

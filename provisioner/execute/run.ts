@@ -84,7 +84,7 @@ export async function mustRun(
   return result;
 }
 
-/** The end of what a program said, short enough for a message. */
+/** The tail of a program's output, for an error message. */
 export function lastWords(result: CommandResult): string {
   const text = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(-3).join(' / ');
   return text === '' ? 'no output' : text.slice(0, 400);

@@ -1,4 +1,4 @@
-/** One host from first contact to member: connect, inspect, judge, plan, execute. Its outcome is a value; nothing it meets stops another host. */
+/** Provisions one host: connect, inspect, check, plan and execute. A fault becomes its outcome, and does not stop other hosts. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { AgentImages } from '#provisioner/agents/agent-images.ts';
@@ -28,7 +28,7 @@ export interface FleetHost {
   readonly sudoPassword: () => Promise<string | null>;
 }
 
-/** What happens on the way, for the screen. */
+/** Progress events, for display. */
 export type HostNews = Progress | { readonly kind: 'phase'; readonly text: string };
 
 export interface ColonizeOptions {
@@ -51,7 +51,7 @@ export interface ColonizeOptions {
   readonly onFounder?: (root: Session, address: string) => void;
 }
 
-/** Everything for one host; faults become its outcome. Where two runs came in the same moment, one goes on after a while of its own, and the other finds a member. */
+/** Faults become the outcome. If two runs collide on a host, each backs off for a random time; one proceeds, and the other then finds a member. */
 export async function colonizeHost(host: FleetHost, options: ColonizeOptions): Promise<HostOutcome> {
   for (let pauseMs = collisionPauseMs; ; pauseMs *= 2) {
     const outcome = await attempt(host, options);
@@ -177,7 +177,7 @@ async function offerUpgrade(facts: Facts, image: AgentImage, run: HostRun, upgra
   return await upgrader(run.label, facts.agent, () => execute(planUpgrade(facts, image), run));
 }
 
-/** Where the target can find the sponsor when multicast is blocked: its own address, or ours when it runs here. */
+/** The sponsor's address for a target without multicast: its own, or this machine's if it runs here. */
 function peersFor(sponsor: Sponsor | null, session: SshSession): readonly string[] {
   if (sponsor === null) return [];
   const address = sponsor.address ?? session.ownAddress;

@@ -32,7 +32,7 @@ export interface DiskParts {
   /** Folder with the root file system, and one with the boot partition's files. */
   readonly root: string;
   readonly fat: string;
-  /** Of every file and file system. */
+  /** The timestamp of every file and file system. */
   readonly date: string;
   /** Sizes in MiB; those of a real system by default. */
   readonly fatMebibytes?: number;

@@ -25,7 +25,7 @@ const recipeSchema = z.strictObject({
   debian: z.string().regex(/^[a-z]+$/),
   /** Whether to enable backports, which a file of the recipe can then prefer. */
   backports: z.boolean(),
-  /** The time that every file of the image bears. */
+  /** The timestamp of every file in the image. */
   date: z.iso.date(),
   packages: packagesSchema,
   /** The drivers that a board needs beyond Debian's initramfs to report a failed boot, in load order. */
@@ -39,7 +39,7 @@ const recipeSchema = z.strictObject({
 
 /** One image that can be built. */
 export interface Recipe extends Omit<z.infer<typeof recipeSchema>, 'packages' | 'drivers'> {
-  /** What people type: the name of its folder. */
+  /** The name of its folder, which users type. */
   readonly id: string;
   readonly packages: readonly string[];
   readonly drivers: readonly string[];
@@ -56,7 +56,7 @@ export interface Recipe extends Omit<z.infer<typeof recipeSchema>, 'packages' | 
 /** The name of the embedded document. */
 export const RECIPES_ASSET = 'images.json';
 
-/** All recipes, by the names of their folders. `folder` stands in for the ones that came with the program. */
+/** All recipes by folder name. `folder` replaces the built-in ones. */
 export function findRecipes(folder: string | null): readonly Recipe[] {
   const embedded = folder === null ? embeddedAsset(RECIPES_ASSET) : undefined;
   const tree = embedded === undefined ? readRecipeTree(folder ?? resolve(process.argv[1] ?? '.', '../../images')) : parseRecipeTree(embedded);

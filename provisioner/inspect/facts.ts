@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { parseManifest, type Manifest } from '#provisioner/target/manifest.ts';
 import { factsBegin, factsEnd } from './script.ts';
 
-/** What the agent on a target says of itself. */
+/** The status that the target's agent reports. */
 export interface AgentFacts {
   readonly running: boolean;
   readonly sha256: string | null;
@@ -34,7 +34,7 @@ export interface Facts {
   readonly init: string;
   readonly clockSkewSeconds: number;
   readonly disks: Readonly<Record<'programs' | 'state', { readonly freeKib: number; readonly writable: boolean }>>;
-  /** Of `touchedPaths`, those that were there. */
+  /** The `touchedPaths` that exist. */
   readonly existing: readonly string[];
   readonly leftovers: readonly { readonly path: string; readonly guarded: boolean }[];
   readonly agent: AgentFacts | null;
@@ -47,7 +47,7 @@ const statusSchema = z.object({
   mesh: z.object({ id: z.string(), name: z.string() }).nullable(),
 });
 
-/** Parse the script's answer; `nowSeconds` is our own clock in the middle of the question. */
+/** Parses the script's output. `nowSeconds` is the local clock at the midpoint of the request. */
 export function parseFacts(
   output: string,
   nowSeconds: number,

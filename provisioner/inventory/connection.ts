@@ -49,7 +49,7 @@ interface Setting {
   readonly at: Position;
 }
 
-/** Null after reporting a problem. `at` is where the address stands. */
+/** Null after reporting a problem. `at` is the address's position in the file. */
 export function connectionOf(
   inventory: Inventory,
   declared: DeclaredHost,

@@ -25,7 +25,7 @@ export function readInterfaceFacts(sysClassNet = '/sys/class/net', procNet = '/p
   return [...names].sort().map((name) => withNamedVlan(factsOf(name, join(sysClassNet, name), procNet, addresses[name] ?? []), names));
 }
 
-// By custom `eth0.20` is VLAN 20 of eth0, also where another kind of device stands in for it.
+// By convention `eth0.20` is VLAN 20 of eth0, whatever its device type.
 function withNamedVlan(facts: InterfaceFacts, names: ReadonlySet<string>): InterfaceFacts {
   const parent = /^(.+)\.\d{1,4}$/.exec(facts.name)?.[1];
   return facts.vlanOf === null && parent !== undefined && names.has(parent) ? { ...facts, vlanOf: parent } : facts;

@@ -22,7 +22,7 @@ export interface InterfaceFacts {
   readonly loopback: boolean;
   readonly pointToPoint: boolean;
   readonly multicast: boolean | null;
-  /** A bus device (PCI, USB, SDIO) stands behind it. */
+  /** It has a bus device (PCI, USB or SDIO). */
   readonly physical: boolean;
   /** Names of the ports when it is a bridge, with whether each is physical. */
   readonly bridgePorts: readonly { readonly name: string; readonly physical: boolean }[] | null;

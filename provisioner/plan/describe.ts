@@ -41,7 +41,7 @@ export function describeStep(step: Step): string {
   }
 }
 
-/** How the step is taken back; null when there is nothing to take back. */
+/** How the step is rolled back; null if it needs no rollback. */
 export function describeUndo(step: Step): string | null {
   switch (step.kind) {
     case 'open-staging':

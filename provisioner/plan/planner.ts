@@ -1,6 +1,6 @@
 /**
- * From what a host is to the steps that are missing. Pure: it walks backwards from the goal through the contracts of
- * `step.ts` and leaves out everything that already holds, so that a second run plans only what is not yet done.
+ * Plans the steps that a host still needs. It works backwards from the goal through the preconditions in `step.ts` and skips what already holds, so a
+ * second run plans only the rest. Pure.
  */
 import { assert } from '#core/errors/assert.ts';
 import type { Facts } from '#provisioner/inspect/facts.ts';
@@ -8,7 +8,6 @@ import type { Manifest } from '#provisioner/target/manifest.ts';
 import { executablePath, stateDir, touchedPaths } from '#provisioner/target/paths.ts';
 import { contracts, type AgentImage, type Condition, type Step, type StepKind } from './step.ts';
 
-/** What the run wants. */
 export interface Goal {
   readonly label: string;
   readonly image: AgentImage;
@@ -50,7 +49,7 @@ export function planUpgrade({ leftovers }: Facts, image: AgentImage): readonly S
   ];
 }
 
-/** Whether a plan made for a host as it was `before` is one for the host as it is `now`: nobody has installed, joined or taken back in between. */
+/** Whether a plan made from the facts `before` still applies `now`: nothing was installed, joined or rolled back meanwhile. */
 export function stillHolds(before: Facts, now: Facts): boolean {
   const premises = ({ agent, manifest }: Facts): string => JSON.stringify([agent?.running, agent?.sha256, agent?.meshId, agent?.ledger, manifest]);
   return premises(before) === premises(now);
@@ -61,7 +60,7 @@ function held(facts: Facts, goal: Goal): readonly Condition[] {
   if (facts.leftovers.length === 0) conditions.push('clean');
   if (facts.agent?.running === true) conditions.push('executable', 'service', 'verified', 'pushed');
   else if (facts.agent?.sha256 === goal.image.sha256 && facts.manifest !== null) conditions.push('executable', 'verified', 'pushed');
-  // An agent somebody installed by hand is not ours to remove: no manifest, so undo will leave it alone.
+  // A manually installed agent gets no manifest, so undo leaves it alone.
   if (facts.manifest !== null || facts.agent?.running === true) conditions.push('manifest');
   return conditions;
 }
@@ -116,13 +115,13 @@ function manifestOf(state: Manifest['state'], facts: Facts, goal: Goal): Manifes
     label: goal.label,
     agentSha256: goal.image.sha256,
     meshId: goal.way.kind === 'join' ? goal.way.meshId : null,
-    // What an earlier, interrupted run created is ours too, although it exists by now.
+    // Files that an interrupted run created belong in the manifest, although they exist by now.
     created: [...(facts.manifest?.created ?? touchedPaths.filter((path) => !facts.existing.includes(path)))],
     installedService: true,
   };
 }
 
-/** Null when the agent was there before us and without a manifest: then it is not ours to list, nor to remove. */
+/** Null for an agent that was installed without a manifest. */
 function completed(facts: Facts, goal: Goal): Manifest | null {
   return facts.agent?.running === true && facts.manifest === null ? null : manifestOf('complete', facts, goal);
 }

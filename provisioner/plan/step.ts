@@ -1,6 +1,6 @@
 /**
- * The steps a host can need, as data: small, idempotent, printable. Each kind declares what must hold before it and what
- * holds after it; `planner.ts` derives the order from that, nobody writes it by hand.
+ * The provisioning steps, as idempotent, printable data. Each kind declares its preconditions and postconditions, from which `planner.ts` derives the
+ * order.
  */
 import type { AgentArch } from '#provisioner/inspect/judge.ts';
 import type { Manifest } from '#provisioner/target/manifest.ts';
@@ -22,7 +22,7 @@ export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): { readonl
     : { name: `robonet-linux-${arch}.zst`, bytes: zstdBytes, tool: 'zstd' };
 }
 
-/** `manifest` of the two joining steps is the completed one, put in place in the moment of success; null for an agent somebody installed by hand. */
+/** In both joining steps, `manifest` is the completed one, which is written on success; null for a manually installed agent. */
 export type Step =
   | { readonly kind: 'clear-leftovers'; readonly paths: readonly string[] }
   | { readonly kind: 'install-podman' }
@@ -43,7 +43,7 @@ export type Step =
 export type StepKind = Step['kind'];
 export type StepOf<Kind extends StepKind> = Extract<Step, { kind: Kind }>;
 
-/** Facts about a host that steps need and bring about. */
+/** The preconditions and postconditions of steps. */
 export type Condition =
   | 'clean'
   | 'podman'
@@ -60,7 +60,7 @@ export type Condition =
   | 'escrowed'
   | 'closed';
 
-/** Before and after of every kind; `join-mesh` and `found-mesh` are two ways to the same end. */
+/** `join-mesh` and `found-mesh` have the same postcondition. */
 export const contracts: Readonly<Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>> = {
   'clear-leftovers': { needs: [], gives: 'clean' },
   'install-podman': { needs: [], gives: 'podman' },
@@ -76,7 +76,7 @@ export const contracts: Readonly<Record<StepKind, { readonly needs: readonly Con
   'join-mesh': { needs: ['staging', 'service', 'invitation'], gives: 'member' },
   'found-mesh': { needs: ['staging', 'service'], gives: 'member' },
   'confirm-membership': { needs: ['member'], gives: 'confirmed' },
-  // A member already: from here on nothing takes the colonization back.
+  // The host is a member by now, so later failures roll nothing back.
   'escrow-next-key': { needs: ['confirmed'], gives: 'escrowed' },
   'close-staging': { needs: ['confirmed', 'escrowed'], gives: 'closed' },
 };

@@ -6,7 +6,7 @@ import { gateScript } from './gate.ts';
 import { packagedExecutablePath } from '#provisioner/target/paths.ts';
 import { reclaimSocketScript, shareEndScript, shareSocketScript } from './socket-access.ts';
 
-/** Exit code that must not be answered with a restart: the configuration is wrong until somebody changes it. */
+/** The exit code for a bad configuration, after which the agent is not restarted. */
 const EXIT_BAD_CONFIGURATION = 78;
 /** The agent reports that it is alive three times in this period. */
 export const WATCHDOG_SECONDS = 120;

@@ -1,6 +1,6 @@
 /**
- * What a person sees while hosts are being colonized: one live line per host on a terminal, plain lines elsewhere, and a
- * recap table at the end. Everything goes to stderr but the recap; with `--json` nothing is drawn at all.
+ * Shows the progress of provisioning: a live line for each host on a terminal, plain lines elsewhere, and a final table. Only the table goes to stdout.
+ * With `--json` nothing is drawn.
  */
 import type { Output } from '#core/node/command-line/output.ts';
 import { formatBytes } from '#core/terminal/size.ts';

@@ -46,7 +46,7 @@ export class LiveLines {
     this.show(this.#lines);
   }
 
-  /** Take the live lines away while somebody else uses the terminal. */
+  /** Hides the live lines while a prompt uses the terminal. */
   async paused<Value>(act: () => Promise<Value>): Promise<Value> {
     if (this.#enabled && this.#paused === 0) this.#sink.write(this.#eraser());
     this.#drawn = 0;
@@ -59,7 +59,7 @@ export class LiveLines {
     }
   }
 
-  /** Take them away for good. */
+  /** Removes the live lines. */
   clear(): void {
     this.show([]);
   }

@@ -8,7 +8,7 @@ const STARTS = { 'Raspberry Pi': 'a Raspberry Pi 3, Zero 2 W or newer (arm64)', 
 
 export type CardMachine = keyof typeof STARTS;
 
-/** A card of which nothing was heard. */
+/** A card whose board has not been seen. */
 export interface SilentCard {
   readonly tokenId: string;
   readonly name: string | null;

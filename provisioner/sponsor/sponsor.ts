@@ -18,7 +18,7 @@ type NodesReply = Reply<z.infer<typeof nodesSchema>>;
 export class Sponsor {
   readonly where: string;
   readonly status: AgentStatus;
-  /** Where targets reach it, as far as known (null: on this machine); a help where multicast is blocked. */
+  /** Its address for targets without multicast; null if it runs on this machine. */
   readonly address: string | null;
   readonly port: number;
   readonly #session: Session;
@@ -36,7 +36,7 @@ export class Sponsor {
     this.#program = program;
   }
 
-  /** The member behind `session`; a fault that says what is missing when it is none. `session` must be allowed to use the agent's socket. */
+  /** Opens the member behind `session`, which must have access to the agent's socket. Throws if that machine is not a member. */
   static async at(
     session: Session,
     options: { readonly program?: string; readonly address?: string | null; readonly known?: readonly KnownMember[] } = {},
@@ -59,7 +59,7 @@ export class Sponsor {
     return new Sponsor(session, program, reply.value, options.address ?? remote ?? null, Number(port));
   }
 
-  /** For hosts that a policy chose and nobody named: they are not verified, and get rights only as they earn trust. */
+  /** For hosts that a policy chose. They are not verified, and get rights only as they earn trust. */
   unattended(): Sponsor {
     const sponsor = new Sponsor(this.#session, this.#program, this.status, this.address, this.port);
     sponsor.#isUnattended = true;
@@ -105,7 +105,7 @@ export class Sponsor {
     return reply.value.nodes;
   }
 
-  /** How the member with this fingerprint is seen from here; null when it is not listed. */
+  /** The member with this fingerprint, as the sponsor sees it; null if it is not listed. */
   async sees(fingerprint: string): Promise<{ readonly name: string; readonly liveness: string } | null> {
     return (await this.nodes()).find((node) => node.fingerprint === fingerprint) ?? null;
   }

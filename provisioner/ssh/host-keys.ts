@@ -12,9 +12,9 @@ import { knownHostsBytesMax } from './limits.ts';
 /** `ask` needs a person; `accept-new` records unknown keys and says so; `strict` takes known keys only. */
 export type HostKeyMode = 'strict' | 'accept-new' | 'ask';
 
-/** A key nobody has confirmed yet, as it is shown to the person. */
+/** An unknown host key, as shown to the user. */
 export interface NewHostKey {
-  /** What the person called the host. */
+  /** The host's name as the user typed it. */
   readonly host: string;
   readonly address: string;
   readonly port: number;

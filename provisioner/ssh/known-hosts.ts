@@ -47,7 +47,7 @@ export function knownHostsName(host: string, port: number): string {
   return port === 22 ? lower : `[${lower}]:${port}`;
 }
 
-/** Does the host field of a line speak of `name` (as made by {@link knownHostsName})? */
+/** Whether a line's host field matches `name` (from {@link knownHostsName}). */
 export function matchesHosts(hosts: string, name: string): boolean {
   if (hosts.startsWith('|')) return matchesHashed(hosts, name);
   let matched = false;

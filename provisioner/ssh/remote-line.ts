@@ -8,7 +8,7 @@ import { quoteArgv } from './quoting.ts';
 
 /** Printed on a line of its own right before the command starts. */
 export const beginMark = 'robonet-command-begins-here';
-/** What a login printed is kept up to here, for the message when the command never began. */
+/** How much of the login's output is kept, for the error if the command does not start. */
 const noiseBytesMax = 400;
 
 // No "!" (csh's history), no backslash before a quote (fish), no line break (csh): each would be changed even between single quotes.

@@ -1,6 +1,6 @@
 /**
- * The manifest left on a colonized host: what was created there, so that undo removes exactly that. Written as `begun`
- * before anything is installed, so that even a run that died can be taken back. Pure.
+ * The manifest on a provisioned host lists what was created, so that undo removes exactly that. It is written as `begun` before anything is installed,
+ * so an interrupted run can be undone too. Pure.
  */
 import * as z from 'zod';
 

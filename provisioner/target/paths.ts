@@ -4,7 +4,7 @@
 export const executablePath = '/usr/local/bin/robonet';
 /** The agent's command name. `as-root.ts` sets the path on which either our executable or the package's is found. */
 export const agentCommand = 'robonet';
-/** The executable and the unit of the Debian package, which are its own to change and to remove. */
+/** The executable and unit that the Debian package owns. */
 export const packagedExecutablePath = '/usr/bin/robonet';
 export const packagedUnitPath = '/usr/lib/systemd/system/robonet.service';
 /** The agent's state; the manifest lies in it. */

@@ -10,7 +10,7 @@ import type { Session } from '#provisioner/ssh/session.ts';
 
 export interface LeaveOptions {
   readonly dryRun: boolean;
-  /** Go on even if a voter cannot leave. */
+  /** Continue even if a voter cannot leave. */
   readonly force: boolean;
   readonly report: (news: HostNews) => void;
   readonly signal: AbortSignal;

@@ -20,7 +20,7 @@ const fileSchema = z.object({
   ),
 });
 
-/** What is remembered; null where the file cannot be understood. */
+/** Null if the file cannot be parsed. */
 export function readMemory(path: string): Memory | null {
   const bytes = readWholeFile(path, MEMORY_BYTES_MAX);
   if (bytes === undefined) return new Map();

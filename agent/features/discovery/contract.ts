@@ -4,7 +4,7 @@ import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 import type { Presence } from './presence.ts';
 
-/** A board in sight that wants into a mesh and cannot ask, or was refused: what it says of itself by multicast, which nobody has verified. */
+/** A board that advertises by mDNS that it cannot join, or was refused. The data is unauthenticated. */
 export interface PendingBoard {
   readonly fingerprint: string;
   readonly name: string;
@@ -17,7 +17,7 @@ export interface PendingBoard {
 
 export interface DiscoveryInterface {
   readonly presence: Presence;
-  /** Boards in sight that belong to no mesh and are not among these requests. */
+  /** Discovered boards that belong to no mesh and are not among these requests. */
   pendingBoards(requests: readonly AdmissionRequest[]): readonly PendingBoard[];
   /** Sets what is advertised about this node until it is a member. */
   describePending(describe: () => PendingProperties | null): void;

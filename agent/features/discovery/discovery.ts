@@ -1,6 +1,6 @@
 /**
- * Finds and is found on the LAN: advertises this node on every usable interface, browses for others, follows interfaces
- * as they come and go, and hands every sighting on as a hint. Nothing it hears is believed beyond that.
+ * Advertises this node by mDNS on every usable interface, browses for other agents, and follows interface changes. Sightings are unauthenticated, and
+ * serve only as address hints.
  */
 import type { Loop } from '#agent/platform/health.ts';
 import type { Log } from '#core/log/log.ts';
@@ -13,15 +13,15 @@ import type { MdnsQuestion } from '#provisioner/discover/mdns/records.ts';
 import type { ServiceSighting } from '#provisioner/discover/mdns/service-cache.ts';
 import { type AgentProperties, decodeTxt, encodeTxt, instanceName, ROBONET_SERVICE } from '#provisioner/discover/mdns/txt.ts';
 
-/** How often interfaces are looked at; there is no netlink in Node to be told. */
+/** The polling interval for interfaces, since Node.js has no netlink. */
 const INTERFACE_WATCH_MS: Millis = 2_000;
 
 export interface DiscoveryOptions {
   /** Interfaces the configuration names; empty for all that face a LAN. */
   readonly chosen: readonly string[];
-  /** False: interfaces are watched, but nothing is sent or heard by multicast. */
+  /** If false, interfaces are watched, but mDNS is off. */
   readonly multicast: boolean;
-  /** This node looks for no mesh, and for no member of its own. */
+  /** This node is neither joining a mesh nor missing a member. */
   readonly missesNobody: () => boolean;
   readonly onHint: (hint: AddressHint) => void;
   /** Usable interfaces or their addresses have changed. */
@@ -35,16 +35,16 @@ export interface DiscoveryOptions {
 export interface AgentSighting {
   readonly properties: AgentProperties;
   readonly address: string;
-  /** Every address it claims; hearsay, like the rest. */
+  /** Every address that it advertises, unverified. */
   readonly addresses: readonly string[];
   readonly port: number;
   readonly interface: string;
   readonly lastSeenAt: Millis;
 }
 
-/** What one active look at the network showed. */
+/** The result of one multicast probe. */
 export interface MulticastProbe {
-  /** Per interface used: whether our own question came back, and how many others were heard. */
+  /** For each interface in use: whether this node's query looped back, and how many other hosts were heard. */
   readonly interfaces: readonly { readonly name: string; readonly looped: boolean; readonly heard: number }[];
   /** Agents that answered this question. */
   readonly answered: readonly AgentSighting[];
@@ -53,7 +53,7 @@ export interface MulticastProbe {
 export class Discovery {
   #options: DiscoveryOptions;
   readonly #browser: MdnsBrowser;
-  /** Addresses questions of ours came back from, and foreign ones heard, since the current probe began; by interface. */
+  /** Since the probe began: the interfaces on which this node's query looped back, and the other hosts heard on each. */
   readonly #looped = new Set<string>();
   readonly #heard = new Map<string, Set<string>>();
   #verdicts: readonly InterfaceVerdict[] = [];
@@ -85,7 +85,7 @@ export class Discovery {
     });
   }
 
-  /** Look at the interfaces now and from now on; browsing starts where one is usable. */
+  /** Starts polling the interfaces, and browses on the usable ones. */
   async start(): Promise<void> {
     await this.#watch();
     this.#timer = setInterval(() => {
@@ -102,7 +102,7 @@ export class Discovery {
     await this.#watch();
   }
 
-  /** Publish this node; called again whenever something of it changes. */
+  /** Publishes this node's advertisement, replacing the previous one. */
   advertise(properties: AgentProperties, aid: string, port: number): void {
     const instance = instanceName(aid);
     const text = JSON.stringify([properties, port]);
@@ -112,32 +112,32 @@ export class Discovery {
     this.#browser.advertise({ instance, type: ROBONET_SERVICE, host: `${instance}.local`, port, txt: encodeTxt(properties) });
   }
 
-  /** Judgement of every interface, as of the last look. */
+  /** The verdict on each interface at the last poll. */
   verdicts(): readonly InterfaceVerdict[] {
     return this.#verdicts;
   }
 
-  /** Agents in sight, this one not among them. */
+  /** The other discovered agents. */
   agents(): readonly AgentSighting[] {
     return this.#browser.services().flatMap((service) => this.#sighting(service) ?? []);
   }
 
-  /** Ask the LAN at once. */
+  /** Sends a query at once. */
   refresh(): void {
     this.#browser.refresh();
   }
 
-  /** Ask once, unless somebody has within so long: all members miss the same one, and all hear the answers. */
+  /** Sends a query unless any host has sent one within this time. All members receive the answers. */
   askUnlessAsked(withinMs: Millis): void {
     this.#browser.askUnlessAsked(withinMs);
   }
 
-  /** Hand on once more where every agent in sight is: links may have been lost since. */
+  /** Reports the addresses of all discovered agents again, since links may have been lost. */
   hintAgain(): void {
     for (const agent of this.agents()) this.#hint(agent);
   }
 
-  /** Ask, wait, and say who answered and whether our own question came back. */
+  /** Sends a query, waits, and reports who answered and whether the query looped back. */
   async probe(waitMs: Millis): Promise<MulticastProbe> {
     this.#looped.clear();
     this.#heard.clear();
@@ -155,7 +155,7 @@ export class Discovery {
     };
   }
 
-  /** Say goodbye on every link. */
+  /** Withdraws the advertisement on every interface. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     await this.#browser.close();
@@ -180,8 +180,7 @@ export class Discovery {
     if (sighting !== undefined) this.#hint(sighting);
   }
 
-  // Who belongs to no mesh has nothing to be dialled for: it dials when it wants to join. Besides the address a packet came
-  // from, a machine's other addresses are tried where they lie on a network of ours.
+  // An agent without a mesh is not dialled; it dials when it joins. Besides the packet's source address, advertised addresses on a local subnet are tried.
   #hint({ properties, address, addresses, port }: AgentSighting): void {
     if (properties.meshTag === null) return;
     const used = this.#verdicts.filter((verdict) => verdict.used);

@@ -5,7 +5,7 @@ import type { AgentSighting } from './discovery.ts';
 
 const MEBIBYTE = 1024 ** 2;
 
-/** Boards in sight that are in no mesh and do not stand in our lobby. */
+/** Discovered boards that are in no mesh and not in this node's lobby. */
 export function boardsThatWait(agents: readonly AgentSighting[], requests: readonly AdmissionRequest[]): readonly PendingBoard[] {
   return agents.flatMap(({ properties, address }) => {
     const { fingerprint, name, pending } = properties;

@@ -1,6 +1,6 @@
 /**
- * This node on the LAN: what is advertised of it follows the mesh's state, what is seen of others becomes hints, and the
- * addresses from the configuration are hinted again whenever the interfaces change.
+ * Keeps this node's advertisement in line with its mesh state, and turns sightings into address hints. Configured addresses are hinted again when the
+ * interfaces change.
  */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import { Discovery } from '#agent/features/discovery/discovery.ts';
@@ -16,7 +16,7 @@ import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { AdvertisedState, PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
 const PROTOCOL_VERSION = 1;
-/** While somebody is missing, what is known of addresses is handed on this often, and the LAN is asked by one of all who miss it. */
+/** While a member is missing, known addresses are hinted again at this interval, and one of the members queries the LAN. */
 const SEEK_MS = 5 * SECOND;
 /** Every agent answers a query and reads every answer, so a large LAN is asked less often. */
 const SEEK_MS_PER_AGENT = SECOND / 2;
@@ -24,7 +24,7 @@ const SEEK_MS_PER_AGENT = SECOND / 2;
 export interface PresenceOptions {
   readonly node: MeshNode;
   readonly settings: EffectiveSettings;
-  /** What is told of a machine that wants in and is not yet; null for others. */
+  /** The extra properties that a joining machine advertises; null for others. */
   readonly pending: () => PendingProperties | null;
   readonly onEvent: (event: OwnEvent) => void;
   /** Addresses or the mesh's state may have changed. */
@@ -39,7 +39,7 @@ export class Presence {
   #interfacesText: string | null = null;
   #unsubscribe: () => void = () => undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
-  /** One for all events of a turn. */
+  /** Coalesces the events of one event-loop turn. */
   #refresh: NodeJS.Immediate | undefined;
 
   constructor(options: PresenceOptions) {
@@ -64,7 +64,7 @@ export class Presence {
     this.refreshAdvertisement();
     await this.discovery.start();
     this.#hintConfigured();
-    // What is advertised changes only when something has happened in the mesh.
+    // The advertisement changes only with a mesh event.
     this.#unsubscribe = this.#options.node.onEvent(({ code }) => {
       if (code === 'TASK_STARTED') return;
       this.#refresh ??= setImmediate(() => {
@@ -83,7 +83,7 @@ export class Presence {
     await this.discovery.stop();
   }
 
-  /** Advertise the node as it is now; nothing is sent when nothing changed. */
+  /** Sends nothing if the advertisement is unchanged. */
   refreshAdvertisement(): void {
     const { node, settings, onChange } = this.#options;
     onChange();
@@ -118,7 +118,7 @@ export class Presence {
     if (changed) this.#options.node.networkChanged();
   }
 
-  // Multicast answers come when they come; a link that is lost afterwards would have to wait for the next one.
+  // Repeats the hints, so that a lost link need not wait for the next mDNS answer.
   #seek(): void {
     if (this.#missesNobody()) return;
     this.#hintConfigured();

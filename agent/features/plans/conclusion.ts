@@ -1,4 +1,4 @@
-/** What a graph has found out, from what nodes have answered: for whoever reads it now, and for the schedule that is to tell of it. Pure. */
+/** Derives a plan's result from the nodes' answers, for a command or a schedule's notification. Pure. */
 import { anomaliesOf, type Anomaly } from '#agent/features/queries/compare.ts';
 import type { Outcome } from '#agent/features/queries/questions.ts';
 import type { Question } from '#agent/features/queries/declarations/question.ts';
@@ -10,7 +10,7 @@ import { BUILT_IN, named, type Verbs } from './verbs.ts';
 
 type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
 
-/** A node of which there is no answer. */
+/** A node that did not answer. */
 export interface Absent {
   readonly aid: string;
   readonly name: string;
@@ -19,11 +19,11 @@ export interface Absent {
 
 export interface Conclusion {
   readonly answered: readonly { readonly question: string; readonly answers: readonly Answered[] }[];
-  /** Nodes that fit; null where the graph does not ask which. */
+  /** The matching nodes; null if the plan does not select any. */
   readonly found: readonly Found[] | null;
   /** Nodes that answered without the value that a condition or ranking needs. */
   readonly unknown: readonly Absent[];
-  /** What sets a node apart; null where the graph does not compare. */
+  /** Anomalies; null if the plan does not compare nodes. */
   readonly anomalies: readonly Anomaly[] | null;
   readonly failed: readonly Absent[];
   readonly silent: readonly Absent[];

@@ -1,4 +1,4 @@
-/** A graph as it comes from elsewhere: from the command line, from a language model, and from a file that another version may have written. What it names must exist here. */
+/** Validates a plan from the command line, a language model or a file of another version. Every query and action that it names must exist here. */
 import * as z from 'zod';
 import type { Graph } from '#agent/features/plans/graph.ts';
 import { SCHEDULE_LIMITS } from '#agent/features/plans/limits.ts';

@@ -45,7 +45,7 @@ export type WaitStep = { readonly kind: 'wait' } & (
 );
 
 export type Step =
-  /** All that follows happens at these times. */
+  /** Runs the following steps at these times. */
   | { readonly kind: 'schedule'; readonly timing: Timing }
   | WaitStep
   | QueryStep

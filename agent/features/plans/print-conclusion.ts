@@ -1,4 +1,4 @@
-/** What a sentence has found out, for people and as a document: at once, or later from a schedule. */
+/** Prints a plan's result as text or JSON. */
 import { type Conclusion, reasonWords } from '#agent/features/plans/conclusion.ts';
 import type { Found } from '#agent/features/plans/findings.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
@@ -9,7 +9,7 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 
-/** The part of a document that says what was found out. */
+/** The result's fields in the JSON document. */
 export function conclusionDocument({ answered, found, unknown, anomalies, failed, silent }: Conclusion, verbs = BUILT_IN): object {
   return {
     answers: answered.map(({ question, answers }) => ({ question, answers: answers.map(({ aid, name, rows }) => ({ aid, name, rows })) })),
@@ -22,7 +22,7 @@ export function conclusionDocument({ answered, found, unknown, anomalies, failed
   };
 }
 
-/** For people, with the exit code that follows. */
+/** Prints the result as text, and returns the exit code. */
 export function tellConclusion(graph: Graph, { answered, found, anomalies, failed, silent }: Conclusion, { output }: VerbContext, verbs = BUILT_IN): ExitCode {
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   if (anomalies !== null) output.line(...anomalyLines(anomalies, count, output.palette.warn));
@@ -30,7 +30,7 @@ export function tellConclusion(graph: Graph, { answered, found, anomalies, faile
   if (anomalies === null)
     for (const { question: name, answers } of answered) {
       const question = named(verbs.questions, name);
-      // "The memory of the hottest node": of those that were found, what has not chosen them.
+      // For "the memory of the hottest node": shows the matching nodes' answers to the queries that did not select them.
       const shown = answers.filter(({ aid }) => found?.some((node) => node.aid === aid && node.reasons.every((reason) => reason.question !== name)) ?? true);
       if (question !== undefined && shown.length > 0) output.line(...answerLines(question, shown, output.palette.dim));
     }

@@ -1,4 +1,7 @@
-/** Whether the steps of a graph fit each other and what their verbs declare. Every graph passes it, whoever made it: the grammar, a language model, an earlier release. Pure. */
+/**
+ * Checks a plan's steps against each other and against their verbs' declarations. It applies to every plan, whether from the grammar, a language model
+ * or an earlier release. Pure.
+ */
 import { termsFor, wordsFault } from '#agent/features/actions/orderable.ts';
 import { conditionsOf, type Graph, stagesOf, type Step, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { BUILT_IN, named, type Verbs } from './verbs.ts';
@@ -7,7 +10,7 @@ const FINDING = 'scatter gather( filter)?( rank)?';
 const ONCE = `query (${FINDING} synthesize|(${FINDING} )?act)`;
 const SEQUENCE = new RegExp(`^(${ONCE}|schedule ${ONCE}( tell)?)$`);
 
-/** The first thing that is wrong with it. */
+/** The first error in the plan. */
 export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
   const kinds = graph.map(({ kind }) => kind);
   if (!SEQUENCE.test(kinds.join(' '))) return `its steps are in an invalid order: ${kinds.join(', ')}`;

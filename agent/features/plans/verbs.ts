@@ -1,4 +1,4 @@
-/** The verbs that sentences are made of. Grammar, type check, preview and what a language model is told all come from their declarations (ADR 0043). Pure. */
+/** The verbs of sentences. The grammar, the type check, the preview and the language model's prompt are derived from these declarations (ADR 0043). Pure. */
 import { ERRANDS } from '#agent/features/actions/errands.ts';
 import { type Orderable, riskOf } from '#agent/features/actions/orderable.ts';
 import { ACTIONS } from '#agent/features/actions/registry.ts';
@@ -11,18 +11,16 @@ export interface Verbs {
   readonly orders: readonly Orderable[];
 }
 
-/** Those of this release. An errand stands for the action that it leads to. */
+/** The built-in verbs. A client-side action is listed with the action that it triggers. */
 export const BUILT_IN: Verbs = {
   questions: QUESTIONS,
   orders: [...ACTIONS.filter((action) => !ERRANDS.some(({ operation }) => operation === action.operation)), ...ERRANDS],
 };
 
-/** The one of this name. */
 export function named<Verb extends { readonly name: string }>(verbs: readonly Verb[], name: string | undefined): Verb | undefined {
   return verbs.find((verb) => verb.name === name);
 }
 
-/** What every verb declares, of whatever kind. */
 export interface Signature {
   readonly name: string;
   readonly kind: 'question' | 'order';
@@ -31,7 +29,7 @@ export interface Signature {
   readonly output: string;
   readonly needs: string;
   readonly risk: Risk;
-  /** Its command in `robonet policy`; null where the mesh is not asked. */
+  /** Its command in `robonet policy`; null if it needs no approval. */
   readonly approval: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** Asks members for their health reports, only when somebody wants a verdict, and keeps the answers in memory. */
+/** Fetches the members' health reports on demand, and caches them in memory. */
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -39,7 +39,7 @@ export class HealthChecks {
     return this.#platform.clock.now().mono - this.#meshStartedAt;
   }
 
-  /** A laptop runs on through a blackout, or sleeps through it, so its word does not count. */
+  /** A laptop runs or sleeps through a blackout, so its report does not count. */
   noteMeshUptime({ capabilities }: NodeView, uptimeMs: Millis): void {
     if (capabilities?.sleeps !== true) this.#meshStartedAt = Math.min(this.#meshStartedAt, this.#platform.clock.now().mono - uptimeMs);
   }

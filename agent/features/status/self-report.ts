@@ -1,4 +1,4 @@
-/** What this node is in the mesh's consensus, and what it could run a plugin in. Pure. */
+/** This node's role in consensus, and the sandboxes that it offers. Pure. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 

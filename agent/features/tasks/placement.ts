@@ -26,7 +26,7 @@ export interface SetConstraints extends Omit<PlacementConstraints, 'on'> {
   readonly command: readonly string[];
   /** A percentage refers to the nodes that fit. */
   readonly size: Share;
-  /** The key of a label over whose values they are spread. */
+  /** The key of the label over whose values the nodes are spread. */
   readonly spread: string | null;
 }
 
@@ -40,7 +40,7 @@ export interface PlacementView {
     readonly merits: Readonly<Record<string, number>>;
     readonly busyPercent: number | null;
   }[];
-  /** How many nodes have all that is needed. */
+  /** The number of nodes that meet all needs. */
   readonly fitting: number;
   readonly deciding: string;
 }

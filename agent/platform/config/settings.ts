@@ -17,7 +17,7 @@ const label = z
   .regex(/^[A-Za-z0-9][A-Za-z0-9._/-]{0,62}$/)
   .describe('letters, digits and . _ / -, at most 63');
 
-/** All members hear their names. */
+/** Their names are announced to all members. */
 const FOLDERS_MAX = 16;
 const shortName = z
   .string()
@@ -30,7 +30,7 @@ const folderPath = z
   .max(200)
   .describe('an absolute path without . and .., for example /srv/camera');
 
-/** All members hear their names, and nobody what they run. */
+/** Their names are announced to all members, and their commands are not. */
 const SKILLS_MAX = 16;
 const skillCommand = z
   .array(z.string().regex(/^\P{Cc}{1,1000}$/u))

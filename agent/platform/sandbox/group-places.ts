@@ -1,16 +1,16 @@
 /**
- * Where this agent can make control groups without systemd: in the one hierarchy of version 2, and in those of version 1 that limit something. No process of anybody is moved for it, and no limit
- * that the agent is under is left (ADR 0043).
+ * Finds where this agent can create control groups without systemd: the cgroup v2 hierarchy, and the v1 hierarchies that have a limiting controller. No
+ * process is moved, and the agent's own limits keep applying (ADR 0043).
  */
 import { existsSync, mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
 const CONTROLLERS = ['memory', 'pids', 'cpu'];
 
-/** A group below which others can be made. */
+/** A parent group for the commands' groups. */
 export interface GroupPlace {
   readonly folder: string;
-  /** What can be limited there. */
+  /** The available controllers. */
   readonly controllers: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export function groupPlaces(self = '/proc/self'): readonly GroupPlace[] {
   });
 }
 
-/** In version 2 only the root, and a group without processes, hands controllers down: the nearest of these, with that for memory if possible. */
+/** In cgroup v2, only the root or a group without processes can delegate controllers. Take the nearest, preferring one with `memory`. */
 function handingDown(folder: string, top: string): GroupPlace | undefined {
   const mayHandDown = !existsSync(join(folder, 'cgroup.type')) || textOf(folder, 'cgroup.procs') === '';
   const offered = textOf(folder, 'cgroup.controllers').split(' ');
@@ -57,7 +57,7 @@ function textOf(folder: string, file: string): string {
   return text;
 }
 
-/** The kernel's word where it refuses this: `EROFS`, `EBUSY`. */
+/** The kernel's error code, such as `EROFS` or `EBUSY`, if it refuses. */
 export function refusalOf(call: () => void): string | undefined {
   try {
     call();

@@ -33,7 +33,7 @@ export interface Confined {
   readonly outlivesLauncher?: boolean;
   /** Call with the id of the process that was started. */
   started?(group: number): void;
-  /** Ask everything that it has started to end, and end it a moment later; `group` is the process that was started, and leads a group. */
+  /** Sends SIGTERM to all of the command's processes, and SIGKILL after the grace period. `group` is the started process, which leads its process group. */
   stop(group: number): void;
   /** Call after the command has exited: kills what it left running, unless `isEmpty` says that there is nothing. */
   cleanUp(isEmpty?: boolean): void;
@@ -42,17 +42,16 @@ export interface Confined {
 /** How commands are confined here. */
 export type Sandbox = (order: SandboxCommand) => Confined;
 
-/** Where programs are looked for. */
 export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** A shell stands in front of each command, so that a signal or a missing program becomes an exit code as everybody knows it. It reads none of the command's words. */
+/** A shell wraps each command, so that a signal or a missing program gives the usual exit code. It does not interpret the command's arguments. */
 const SHELL: readonly string[] = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
-/** Takes the files that come first on standard input, as many bytes as were announced and not one more; the command finds them in its folder, and the rest on its standard input. */
+/** Reads exactly the announced bytes from standard input into files in the working directory. The command gets the rest of the input. */
 const TAKE_FILES = `while [ "$1" != -- ]; do
   head -c "$1" > "./$2" && [ "$(wc -c < "./$2")" -eq "$1" ] || { echo "the file $2 arrived incomplete: the command was not started" >&2; exit 74; }
   chmod "$3" "./$2"; shift 3
 done; shift; exec "$@"`;
 
-/** Runs inside the sandbox, where alone it is certain what the command can open. */
+/** Runs inside the sandbox, because only there are the command's permissions known. */
 const CHECK_GRANT = `fail() { echo "robonet: $1" >&2; exit 77; }
 while [ "$1" != -- ]; do
   [ -e "$2" ] || fail "$2 does not exist on this node, or only another --user can reach it"
@@ -73,19 +72,19 @@ export function grantWords({ devices = [], write = [], workdir }: Grant = {}): r
   return checks.length === 0 ? [] : ['/bin/sh', '-c', CHECK_GRANT, 'sh', ...checks, '--'];
 }
 
-/** The words with which a command begins, behind whatever takes its rights away. */
+/** The argument list to run once privileges are dropped. */
 export function wordsOf({ command, files = [], grant }: Pick<SandboxCommand, 'command' | 'files' | 'grant'>): readonly string[] {
   if (files.length === 0) return [...SHELL, ...grantWords(grant), ...command];
   const announced = files.flatMap(({ name, bytes, isExecutable }) => [String(bytes), name, isExecutable ? '700' : '600']);
   return [...SHELL, ...grantWords(grant), '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];
 }
 
-/** The most that a command may take here. */
+/** The command's memory limit on this machine. */
 export function memoryOf({ memoryBytes }: Pick<SandboxCommand, 'memoryBytes'>): number {
   return Math.min(memoryBytes ?? Infinity, Math.floor(totalmem() * (memoryBytes === null ? LIMITS.memoryShareDefault : LIMITS.memoryShareMax)));
 }
 
-/** Run a program of this machine, for its effect alone. */
+/** Runs a program of this machine, and discards its output. */
 export function carryOut([program = '', ...words]: readonly string[], after: () => void = () => undefined): void {
   const child = spawn(program, words, { stdio: 'ignore', cwd: '/', env: { PATH } });
   child.on('error', after);

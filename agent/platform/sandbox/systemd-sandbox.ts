@@ -1,6 +1,6 @@
 /**
- * The sandbox where systemd runs the machine: each command is a transient service with a user, a control group and a view of the disk of its own. The agent's own unit has given up
- * every right; systemd is asked as root, which the agent still is by name.
+ * The sandbox under systemd: each command is a transient service with its own user, control group and view of the file system. The agent has no
+ * capabilities, but systemd accepts its requests because its uid is 0.
  */
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -18,7 +18,7 @@ const PASSWD_FILE = 'task-passwd';
 
 const PROPERTIES = [`TasksMax=${String(LIMITS.processesMax)}`, 'CPUWeight=20', 'OOMPolicy=continue', `TimeoutStopSec=${String(LIMITS.graceMs)}ms`];
 
-/** Ready when nothing runs any more that an agent before this one has left behind. */
+/** Resolves once the commands that an earlier agent left have ended. */
 export async function openSystemdSandbox(runDirectory: string, hasMemoryController: boolean): Promise<Sandbox> {
   await killLeftovers('robonet-task-*.service');
   // Commands run without it, too.
@@ -28,9 +28,9 @@ export async function openSystemdSandbox(runDirectory: string, hasMemoryControll
 
 /** Exported for its test. */
 export function systemdSandbox(order: SandboxCommand, runDirectory: string, hasMemoryController: boolean = true): Confined {
-  // Whoever knows the number of a task may read it, and the names of units are no secret.
+  // A task's id gives access to its result, and any user can list unit names.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
-  // Should the agent be killed, systemd still knows when to end it.
+  // systemd enforces the timeout even if the agent is killed.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
   const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`];
   const secretsFile = join(runDirectory, `${unit}.env`);
@@ -48,7 +48,7 @@ export function attachedUnit(unit: Omit<TransientUnit, 'mode'> & { readonly name
     outlivesLauncher: true,
     stop: unitKiller(unit.name, 'main', LIMITS.graceMs, () => hasEnded),
     cleanUp: () => {
-      hasEnded = true; // the control group went with the service, and all that was in it
+      hasEnded = true; // systemd has removed the control group and its processes
       if (secretsFile !== undefined) rmSync(secretsFile, { force: true });
     },
   };

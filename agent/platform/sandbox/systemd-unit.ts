@@ -9,7 +9,7 @@ export const ISOLATION = [
   // From systemd 257 on, the default is a tmpfs that counts against the memory limit.
   'PrivateTmp=yes',
   'PrivateDevices=yes',
-  // systemd tells everybody on the bus what runs, with its words and variables.
+  // Any client of the system bus can read every unit's arguments and environment.
   'InaccessiblePaths=-/run/dbus',
   'ProtectProc=invisible',
   'ProtectKernelTunables=yes',

@@ -1,4 +1,7 @@
-/** Which sandbox this machine offers: with systemd a transient service, without it a user of its own, in a control group where one can be made. One that offers neither runs nothing, and says so. */
+/**
+ * Selects this machine's sandbox: a transient service under systemd, otherwise a separate user, in a control group if possible. A machine with neither
+ * refuses commands.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
@@ -8,16 +11,16 @@ import { SYSTEMD_VERSION_MIN, systemdVersion } from './systemd-run.ts';
 
 const CAP_SETUID = 1n << 7n;
 
-/** One for each process, because opening it ends what it finds running. */
+/** One per process, because opening it kills leftover commands. */
 let ownUserSandbox: Promise<Sandbox> | undefined;
 
-/** What commands can be confined with here. */
+/** The kinds of sandbox. */
 export type Confinement =
   | { readonly kind: 'systemd'; readonly version: number; readonly hasMemoryController: boolean }
   | { readonly kind: 'own-user'; readonly places: readonly GroupPlace[] }
   | { readonly kind: 'none'; readonly why: string; readonly next?: string };
 
-/** Looks, and leaves everything as it is. */
+/** Detects the available sandbox without changing anything. */
 export function confinementHere(): Confinement {
   const version = existsSync('/run/systemd/system') ? systemdVersion() : undefined;
   const hasBus = existsSync('/run/dbus/system_bus_socket');

@@ -1,4 +1,4 @@
-/** The sandbox where there is no systemd: each command at one time has a user of its own, with limits on its processes. What that user runs is what the command has started. */
+/** The sandbox without systemd: each running command has its own uid and resource limits. Its processes are found by that uid. */
 import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, unlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -14,10 +14,10 @@ import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 const RANGES = 8;
 const USERS = 256;
 const RETRY_MS = 50;
-/** In the folder's own name: a command may have shut it even to itself, and may have put links into it that root must not follow. */
+/** Runs as the folder's owner: a command may have removed its own permissions, or left symbolic links that root must not follow. */
 const CLEAR = 'chmod -R u+rwx "$1"; rm -rf -- "$1"';
 
-/** Ready when nothing runs any more that an agent before this one has left behind. */
+/** Resolves once the commands that an earlier agent left have ended. */
 export async function openUserSandbox(): Promise<Sandbox> {
   let range = 0;
   while (range < RANGES - 1 && !(await claim(range))) range += 1;
@@ -34,7 +34,7 @@ function claim(range: number): Promise<boolean> {
   });
 }
 
-/** Ends what runs as certain users; whether there was anything. */
+/** Kills the processes of these users, and returns whether there were any. */
 function endProcesses(isMeant: (user: number) => boolean): boolean {
   let found = false;
   for (const name of readdirSync('/proc')) {
@@ -52,7 +52,7 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
   return found;
 }
 
-/** Exported for its test, which ends nobody's commands with a `first` user of its own. */
+/** Exported for its test, which passes another `first` uid so that it kills no real command. */
 export function userSandbox(first: number): Sandbox {
   const taken = new Set<number>();
   return (order) => {
@@ -70,7 +70,8 @@ export function userSandbox(first: number): Sandbox {
         after();
       });
     };
-    // The signal reaches all at once, but whoever brings it can be ended by them; root cannot, and reaches one after the other. Together, until nothing is left.
+    // A kill as the same user reaches all processes at once, but they can kill the sender first. Root is safe from that, but signals them one by one. Use
+    // both until none is left.
     const endAll = (isWanted: () => boolean, after: () => void): void => {
       if (!isWanted()) return;
       signal('KILL', () => {
@@ -78,7 +79,7 @@ export function userSandbox(first: number): Sandbox {
         else after();
       });
     };
-    // What is still on its way to this command must not reach the next one.
+    // A pending kill must not hit the next command with this uid.
     const free = (): void => {
       if (signalling > 0) setTimeout(free, RETRY_MS);
       else taken.delete(user);

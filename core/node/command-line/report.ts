@@ -1,7 +1,4 @@
-/**
- * How an error reaches a person or a script: what happened, what was left unchanged, what to do next, and a stable code;
- * or the same as one JSON document on stdout. Unknown errors are our bugs and say so.
- */
+/** Reports an error as text or as one JSON document: its cause, effect, next step and code. An error that is not a fault is reported as a bug. */
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';

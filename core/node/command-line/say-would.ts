@@ -1,4 +1,4 @@
-/** How every `--dry-run` says what it would have done. */
+/** The output of every `--dry-run`. */
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 

@@ -16,7 +16,7 @@ export interface CommittedNotice {
 
 /** The end of the committed log, and the configuration there. */
 export interface Believed {
-  /** Of the last believed entry, if known. */
+  /** The term of the last committed entry, if known. */
   readonly term?: number;
   readonly index: number;
   readonly digest: Uint8Array;

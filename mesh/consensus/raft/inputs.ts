@@ -45,10 +45,10 @@ export type ConsensusInput =
   /** The state as it was just after the entry with `capture` was applied. */
   | { readonly kind: 'captured'; readonly index: number; readonly captured: CapturedState };
 
-/** What must survive a restart beside the entries. */
+/** The persistent state besides the entries. */
 export interface HardState {
   readonly term: number;
-  /** Whom this server voted for in `term`; null for nobody. */
+  /** The server that this one voted for in `term`, if any. */
   readonly vote: ServerId | null;
   /** Known to be committed; may lag behind. */
   readonly commit: number;

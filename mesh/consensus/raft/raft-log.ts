@@ -41,7 +41,7 @@ export class RaftLog {
     return this.#entries[index - this.#base.index - 1];
   }
 
-  /** Term of an entry or of the base; undefined for what is not there (any more). */
+  /** The term of an entry or of the base; undefined for a compacted or unknown index. */
   termAt(index: number): number | undefined {
     return index === this.#base.index ? this.#base.term : this.at(index)?.entry.term;
   }
@@ -105,7 +105,7 @@ export class RaftLog {
     return out;
   }
 
-  /** The newest place up to `index` whose term is at most `term`: whole terms that differ are skipped in one step. */
+  /** The highest index up to `index` whose term is at most `term`, so that a conflicting term is skipped in one step. */
   lastWithTermAtMost(index: number, term: number): LogEnd {
     let at = Math.min(index, this.lastIndex);
     while (at > this.#base.index && (this.termAt(at) ?? 0) > term) at -= 1;

@@ -17,7 +17,7 @@ import { judgeSnapshot } from '../snapshot/judge.ts';
 import type { SnapshotContent } from '../snapshot/snapshot.ts';
 import { endOf, type WholeLog } from './whole-log.ts';
 
-/** What a log of this mesh is judged by. */
+/** The inputs for verifying a log of this mesh. */
 export type CopyOptions = Pick<MeshLogOptions, 'crypto' | 'mesh' | 'founded' | 'keys' | 'understands'>;
 
 /** The result of receiving a part. `stale`: it is not the requested part. */
@@ -26,7 +26,7 @@ export type Copied = 'more' | 'stale' | 'whole' | { readonly why: string };
 export class LogCopy implements WholeLog {
   snapshot: OpenSnapshot | null = null;
   entries: SealedEntry[] = [];
-  /** What to ask for next. */
+  /** The next request. */
   wants: Fetch = { kind: 'fetch', from: 1 };
   readonly #options: CopyOptions;
   readonly #length: number;

@@ -23,7 +23,7 @@ export interface Judged<Keys extends SignerKeys> {
   readonly stored: StoredSnapshot;
   readonly content: SnapshotContent;
   readonly keys: Keys;
-  /** Who has signed its digest. */
+  /** The signers of its digest. */
   readonly signers: readonly ServerId[];
 }
 

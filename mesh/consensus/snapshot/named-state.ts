@@ -71,7 +71,7 @@ export function isSignedByQuorum(
   return signersOf(options, named, keyOf).filter((voter) => isVoter(config, voter)).length >= quorumOf(config);
 }
 
-/** All who have signed it, each once. */
+/** The distinct signers. */
 export function signersOf(
   { crypto, mesh }: { readonly crypto: CryptoPort; readonly mesh: Uint8Array },
   { digest, words }: NamedState,

@@ -30,12 +30,12 @@ export class VoteRecovery {
     if (this.#done) return true;
     if (config.voters.length === 0) return false;
     const lacking = (by: Configuration): number => quorumOf(by) - by.voters.filter((voter) => voter === self || this.#answered.has(voter)).length;
-    // A learner stands in for one voter, not for more.
+    // A learner can replace the answer of one voter only.
     this.#done = lacking(config) <= 0 || (isLate && lacking(config) === 1 && lacking(foreseen(config, self)) <= 0);
     return this.#done;
   }
 
-  /** Whom to ask (again). */
+  /** The servers that still have to be asked. */
   missing(config: Configuration, self: ServerId, isLate: boolean): readonly ServerId[] {
     return (isLate ? foreseen(config, self) : config).voters.filter((voter) => voter !== self && !this.#answered.has(voter));
   }

@@ -22,7 +22,7 @@ export interface SignedVote extends Vote {
 
 /** What the machine needs of the statement log. */
 export interface VotePort {
-  /** The next statement of the own log. Durable with the write of the step that asked for it. */
+  /** Appends to this node's statement log. It is durable with the current step's write. */
   sign(vote: Vote): SignedObject;
   /** The vote in a statement of this voter; `undefined` where it is none, of another mesh, or not signed by the voter. */
   open(voter: ServerId, object: SignedObject): SignedVote | undefined;

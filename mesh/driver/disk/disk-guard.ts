@@ -91,7 +91,7 @@ export class DiskGuard {
     if (this.fault !== undefined) return fault === undefined ? this.#maybeResume() : undefined;
     if (fault !== undefined && this.survives(fault)) return this.pause(fault);
     this.set({ mode: fullness === 'full' || this.#monitor.reserve.isSpent ? 'full' : 'ok' });
-    // Nobody could take over from a sole voter, so it goes on while the reserve lasts.
+    // A sole voter has no successor, so it keeps leading while the reserve lasts.
     const told = fullness === 'full' && this.#listener !== undefined && this.#host.isSoleVoter() ? 'high' : fullness;
     if (told !== this.#fullness) this.#host.onFullness((this.#fullness = told));
   }

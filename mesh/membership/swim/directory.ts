@@ -38,7 +38,7 @@ export class Directory {
     return this.#ids;
   }
 
-  /** Whether everybody is linked with everybody. */
+  /** Whether the mesh is fully connected. */
   get isFull(): boolean {
     return this.#ids.size <= LIMITS.fullViewMembersMax;
   }

@@ -49,7 +49,7 @@ export class Judge {
     this.#setOwn();
   }
 
-  /** What this node says of itself. */
+  /** This node's own row. */
   get own(): Update {
     return { kind: 'alive', id: this.#self, version: this.#version };
   }

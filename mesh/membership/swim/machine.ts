@@ -17,7 +17,6 @@ import { Sync } from './sync.ts';
 import type { Version } from './version.ts';
 import { type Assumption, type MemberState, MemberTable, UNHEARD } from './table.ts';
 
-/** What a machine is started with. */
 export interface SwimOptions {
   readonly self: string;
   /** The HCTH incarnation of this run. */
@@ -92,7 +91,7 @@ export class Swim {
     this.#reviewLinks(now);
   }
 
-  /** How a member is seen. */
+  /** A member's liveness. */
   state(id: string): MemberState {
     return this.#table.state(id);
   }

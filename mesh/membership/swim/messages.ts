@@ -14,7 +14,7 @@ export interface RowTold {
   readonly id: string;
   readonly version: Version;
   readonly state: 'here' | 'down' | 'stopped' | 'left';
-  /** Who said so, for `down`. */
+  /** For `down`: the members that declared it. */
   readonly accusers: readonly string[];
 }
 

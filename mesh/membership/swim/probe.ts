@@ -203,7 +203,7 @@ export class Prober {
     for (const known of [this.#asked, this.#roundTrips]) for (const id of known.keys()) if (!present.has(id)) known.delete(id);
   }
 
-  /** In random order, so that those who start together do not all ask the same one. */
+  /** In random order, so that members that start together do not all choose the same helper. */
   #nextTarget(view: readonly string[], heardAt: (id: string) => Millis | undefined, now: Millis): string | undefined {
     let oldest: Millis = now - LIMITS.probePeriodMs;
     let target: string | undefined;
@@ -280,7 +280,7 @@ export class Relays {
     return [...this.#relays].filter(([, relay]) => relay.target === target).map(([own]) => own);
   }
 
-  /** Askers to tell that there is no answer yet. */
+  /** The requesters of indirect probes that are owed a negative acknowledgement. */
   tick(now: Millis): readonly { readonly asker: string; readonly number: number }[] {
     const nacks: { readonly asker: string; readonly number: number }[] = [];
     for (const [own, relay] of this.#relays) {

@@ -4,9 +4,9 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
 /** The evidence against a member. */
 export interface Case {
-  /** Other members that say so. */
+  /** The other members that confirm the suspicion. */
   readonly others: number;
-  /** What we have seen ourselves: nothing, silence, or a connection broken and refused again. */
+  /** This node's own evidence: none, silence, or a broken connection whose redial was refused. */
   readonly own: 'nothing' | 'silent' | 'refused';
   readonly unstable: boolean;
 }

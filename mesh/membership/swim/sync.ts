@@ -27,7 +27,7 @@ export class Sync {
     this.#nextAt = now + rng.next() * LIMITS.syncPeriodMs;
   }
 
-  /** With nobody there to compare with, nothing is due. */
+  /** No comparison is due without a peer. */
   wakeAt(hasLinks: boolean): Millis {
     return hasLinks ? this.#nextAt : NEVER;
   }
@@ -38,7 +38,7 @@ export class Sync {
     this.#nextAt = Math.min(this.#nextAt, now + LIMITS.syncCatchUpMs);
   }
 
-  /** The comparison that is due, with whom. */
+  /** The peer to compare tables with, if that is due. */
   tick(now: Millis, links: ReadonlySet<string>, directory: Directory): { readonly to: string; readonly message: Digest } | undefined {
     if (now < this.#nextAt || links.size === 0) return undefined;
     const partners = [...links];
@@ -70,7 +70,7 @@ export class Sync {
     this.soon(from, now);
   }
 
-  /** What we know of some parts; from a random place on, where it is more than one message may carry. */
+  /** The rows of these buckets. If they exceed one message, it starts at a random row. */
   rowsOf(buckets: readonly number[], directory: Directory): readonly RowTold[] {
     const ids = buckets.flatMap((index) => directory.bucket(index));
     const start = ids.length > LIMITS.syncRowsMax ? Math.floor(this.#rng.next() * ids.length) : 0;

@@ -15,17 +15,17 @@ export type MemberState = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 export interface Row {
   version: Version;
   state: MemberState;
-  /** What we saw ourselves at this version. */
+  /** This node's own evidence at this version. */
   own: Case['own'];
-  /** Who else accuses it at this version. */
+  /** The other accusers at this version. */
   accusers: readonly string[];
   /** Valid while suspect. */
   suspectAt: Millis;
-  /** When it last said something to us directly; −∞ before. */
+  /** When it was last heard directly; −∞ if never. */
   heardAt: Millis;
   /** When it refuted suspicions, newest last. */
   refutedAt: readonly Millis[];
-  /** Who finds its answers late, and when that was said last. */
+  /** The members that report its answers as late, with the time of their last report. */
   shakyBy: readonly { readonly by: string; readonly at: Millis }[];
   /** It counts as unstable until this time; 0 if it is stable. */
   unstableUntil: Millis;
@@ -39,7 +39,7 @@ export interface Assumption {
   readonly state: 'up' | 'down';
 }
 
-/** A member is down until something of it is heard. */
+/** A member counts as down until it is heard. */
 export const UNHEARD: Assumption = { version: VERSION_NONE, state: 'down' };
 
 export class MemberTable {
@@ -73,7 +73,7 @@ export class MemberTable {
     return this.#rows.get(id)?.version ?? this.#assumed.version;
   }
 
-  /** A copy of a member's row to look at. */
+  /** A copy of a member's row. */
   peek(id: string): Row {
     return this.#rows.get(id) ?? this.#fresh();
   }
@@ -95,7 +95,7 @@ export class MemberTable {
     return this.#hashes;
   }
 
-  /** A row as others are told it. */
+  /** A row in the form that is gossiped. */
   told(id: string): RowTold {
     const row = this.peek(id);
     return { id, version: row.version, state: hereOr(row.state), accusers: row.state === 'down' ? row.accusers.slice(0, LIMITS.rowAccusersMax) : [] };

@@ -3,13 +3,13 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
 /** The version of an update about a member. */
 export interface Version {
-  /** Not less than the member's HCTH incarnation, and equal to it unless somebody spoke of a larger one. */
+  /** The member's HCTH incarnation, or higher if gossip has named a higher one. */
   readonly incarnation: number;
   /** Refutations in this incarnation. */
   readonly counter: number;
 }
 
-/** Before anything was heard. */
+/** The version of a member that has not been heard. */
 export const VERSION_NONE: Version = { incarnation: 0, counter: 0 };
 
 /** Negative where `a` is older than `b`, positive where newer. */

@@ -11,7 +11,7 @@ import type { Peer } from '#mesh/node/state/peer.ts';
 
 export class FactRelay {
   readonly #node: NodeContext;
-  /** What each member last said about itself, by topic, as it encoded it: a newer agent's fields pass through. */
+  /** Each member's latest facts by topic. They stay encoded, so that a newer agent's fields pass through. */
   readonly #facts = new WeakMap<Peer, Map<number, Uint8Array>>();
   #requestAt: Millis = 0;
   #requests = 0;

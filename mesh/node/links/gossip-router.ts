@@ -49,14 +49,14 @@ export class GossipRouter {
     deps.links.messages.handle('gossip', (message, peer) => this.#onGossip(peer, message.topic, message.body, message.origin));
   }
 
-  /** Own facts have changed: every linked member hears them. */
+  /** Sends this node's changed facts to every linked member. */
   gossipFacts(): void {
     this.#factsSerial += 1;
     this.#factsAt = Math.min(this.#factsAt, this.#node.now.mono + LIMITS.factsRepeatMs);
     for (const { session } of this.#node.peers.values()) if (session !== null) this.#tellOwn(session);
   }
 
-  /** A new link hears them, and where the others are. */
+  /** Sends a new link this node's facts and the other members' addresses. */
   #tellFacts(session: Session): void {
     this.#tellOwn(session);
     this.#tellAddresses(session, this.#linked);
@@ -68,14 +68,14 @@ export class GossipRouter {
     this.#relay.requestMissing(({ text }) => this.#deps.presence.livenessOf(text) === 'up');
   }
 
-  /** Nothing has changed: one member hears them again, however many there are (M-23). */
+  /** Repeats the unchanged facts to one member, whatever the size of the mesh (M-23). */
   #repeatFacts(): void {
     this.#factsAt = this.#node.now.mono + LIMITS.factsRepeatMs;
     const linked = this.#linked
       .map((peer) => ({ peer, lot: this.#rng.next() }))
       .sort((a, b) => a.lot - b.lot)
       .map(({ peer }) => peer);
-    // A name may have been heard while it was too soon for another one, or somebody else led.
+    // A rename may have arrived during the rate limit, or under another leader.
     for (const { aid, name } of linked) if (name !== null) this.nameHeard.emit(aid, name);
     if (this.#round.length === 0) this.#round = linked.map(({ text }) => text);
     const session = this.#node.peers.get(this.#round.pop() ?? '')?.session;
@@ -122,7 +122,7 @@ export class GossipRouter {
     if (topic === GOSSIP_TOPIC.CONDITIONS) this.#onConditions(peer, decodeConditions(body) ?? []);
   }
 
-  /** Facts about a third member are believed only from a voter, and only without a link to that member. */
+  /** Facts about a third member are accepted only from a voter, and only without a link to that member. */
   #onRelayed(from: Peer, topic: number, body: Uint8Array, about: Peer | undefined): void {
     const { mesh } = this.#node;
     if (about === undefined || from.session === null || mesh?.isPartial !== true) return;
@@ -137,7 +137,7 @@ export class GossipRouter {
     const addresses = (decodeAddresses(body) ?? []).filter((address) => isDialable(address.host, this.#node.addresses));
     if (addresses.length === 0) return;
     const news = this.#deps.members.noteAddresses(about, addresses);
-    // Only the owner's own word is passed on, and once: news travels one hop, links are direct.
+    // Forward only what a member said about itself, so that it travels one hop.
     if (!news || about !== from.text) return;
     this.#deps.members.storePeerCache();
     for (const peer of this.#node.peers.values()) {

@@ -122,14 +122,14 @@ export class Joiner {
     return this.intent.meshTag ?? ANY_MESH;
   }
 
-  /** Whether a hint may lead to the mesh we look for. */
+  /** Whether a hint may lead to the wanted mesh. */
   wants(meshTag: string | null): boolean {
     if (meshTag === null) return true;
     this.tags.add(meshTag);
     return this.intent.meshTag === null || meshTag === hex(this.intent.meshTag);
   }
 
-  /** Whether the mesh of this tag, as told in a HELLO, is the one. */
+  /** Whether the tag in a HELLO is that of the wanted mesh. */
   acceptsTag(meshTag: Uint8Array): boolean {
     return this.intent.meshTag === null ? meshTag.some((byte) => byte !== 0) : bytesEqual(meshTag, this.intent.meshTag);
   }

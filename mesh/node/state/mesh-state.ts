@@ -72,7 +72,7 @@ export class MeshState {
     return this.#ledger.approvals;
   }
 
-  /** Who may approve them now. */
+  /** The voters that may approve now. */
   get electorate(): Electorate {
     return electorateOf(this.#ledger);
   }

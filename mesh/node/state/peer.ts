@@ -95,7 +95,7 @@ export class Peer {
   stored = false;
   /** The record has changed since it was last stored. */
   changed = false;
-  /** Commit index the peer told when it connected. */
+  /** The commit index that the peer reported when it connected. */
   commit = 0;
 
   constructor(aid: Aid, trust: PeerTrust, meter: SlotMeter) {
@@ -128,7 +128,7 @@ export class Peer {
     return this.link?.sending ?? this.formerSending;
   }
 
-  /** How far we have received from the peer, whichever run it was in. */
+  /** The receive position for this peer, in whichever incarnation. */
   get received(): Position | null {
     if (this.#theirsForgotten || this.#placeForgotten) return null;
     return this.link?.receiving.position ?? this.storedReceived;

@@ -21,7 +21,7 @@ import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions,
 
 export type ConnectionId = number;
 
-/** Facts a node tells about itself. */
+/** The facts that a node announces about itself. */
 export interface SelfFacts {
   readonly name: string;
   readonly capabilities: Capabilities;
@@ -253,13 +253,13 @@ export interface SwarmEffects {
   /** Close after the queued data is sent. `abort` closes at once, so that a flood cannot hold descriptors. */
   readonly close: readonly { readonly connection: ConnectionId; readonly abort?: true }[];
   readonly dial: readonly { readonly connection: ConnectionId; readonly address: Address }[];
-  /** Stop or go on reading from a connection (back-pressure). */
+  /** Pauses or resumes reading from a connection (back-pressure). */
   readonly pause: readonly { readonly connection: ConnectionId; readonly paused: boolean }[];
   readonly events: readonly EventRecord[];
   readonly replies: readonly Reply[];
   readonly calls: readonly IncomingCall[];
   readonly answers: readonly IncomingResponse[];
-  /** Addresses whose hardware address is wanted, where the kernel knows it. */
+  /** IP addresses to look up in the kernel's neighbour table. */
   readonly neighbours: readonly string[];
   /** Peers whose record is to be read from the disk again, by their key; the answer is the input `stored-record`. */
   readonly recheck: readonly string[];

@@ -11,7 +11,7 @@ import type { RepairAdvice } from './repair-views.ts';
 /** A member's liveness, as known here. `stopped` and `left` are announced by the member itself. */
 export type Liveness = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 
-/** `failing`: a link is wanted and cannot be had, whoever else may reach the member; `none`: none is kept. */
+/** `failing`: the wanted link cannot be established, although others may reach the member. `none`: no link is wanted. */
 export type LinkState = 'open' | 'failing' | 'none';
 
 /** This node's membership state. */
@@ -76,7 +76,7 @@ export interface ConflictView {
   readonly since: Millis;
   /** Whether this node acts on it: seen or verified here, told by a voter, or told by two members. */
   readonly believed: boolean;
-  /** Names of those who saw it. */
+  /** The names of the observers. */
   readonly observers: readonly string[];
   /** The incumbent first. `boot` is what `robonet identity settle --copy` takes. */
   readonly holders: readonly { readonly boot: string; readonly incarnation: number; readonly address: string | null; readonly macs: readonly string[] }[];
@@ -221,7 +221,7 @@ export interface MeshView {
 
 /** Two histories signed by the mesh's sole voter. The owner must choose one. */
 export interface PartingView {
-  /** Who holds the other one. */
+  /** The peer that holds the other history. */
   readonly with: string;
   /** First entry that differs. */
   readonly entry: number;

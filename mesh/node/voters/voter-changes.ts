@@ -226,7 +226,7 @@ export class VoterChanges {
     const established = this.#node.peers.get(voter)?.established;
     const why = `it signed two votes in term ${first.term}`;
     if (established != null && this.#deps.evidence.found('statement', established, [first.object, second.object], why)) return;
-    // A key that was replaced since convicts nobody.
+    // A signature by a key that has since been rotated proves nothing.
     this.#node.event('VOTED_TWICE', 'warning', `${this.#node.nameOf(voter)} has signed two votes in term ${first.term}`, voter, null, { term: first.term });
   }
 }

@@ -46,7 +46,7 @@ export class VoterSelection {
 
   get wakeAt(): Millis {
     const { mesh, self } = this.#node;
-    // Alone there is nobody to choose from.
+    // A mesh of one has no candidates.
     return mesh?.isVoter(self.text) === true && mesh.registry.members.size > 1 ? this.#nextAt : NEVER;
   }
 

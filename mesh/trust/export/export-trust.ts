@@ -28,7 +28,7 @@ export interface ExportParty {
   readonly statement: SignedObject | null;
   /** Its newest checkpoints to the other, oldest first. */
   readonly checkpoints: readonly SignedObject[];
-  /** How far its direction of the link has come, as the observer knows it. */
+  /** The position of its direction of the link, as the observer knows it. */
   readonly position: Position | null;
 }
 

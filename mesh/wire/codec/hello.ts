@@ -1,6 +1,6 @@
 /**
- * HELLO: the only message in plaintext from a complete stranger, hence the smallest. The initiator
- * offers versions as a list, the responder answers with one number; that also tells the two apart.
+ * HELLO is plaintext from an unauthenticated peer, so it is kept small. The initiator offers a list of versions and the responder answers with one
+ * number, which also distinguishes the two.
  */
 import { binField, intField, intOf, listField } from '#core/msgpack/fields.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -48,7 +48,7 @@ function readHello(map: RmpMap): Hello | undefined {
   const tokenId = binField(map, 'tid', TOKEN_ID_BYTES) ?? null;
   if (meshTag === undefined || mode === undefined || features === undefined || random === undefined || versions === undefined) return undefined;
   const answer = !Array.isArray(map.get('v'));
-  // The initiator names its token in mode 1; nobody else mentions one.
+  // Only an initiator in mode 1 names a token.
   if ((tokenId !== null) !== (mode === 1 && !answer) || (tokenId === null && map.has('tid'))) return undefined;
   return { kind: 'hello', answer, versions, meshTag, mode, tokenId, features, random };
 }

@@ -34,7 +34,7 @@ export class MdnsBrowser {
   #advertisement: Advertisement | undefined;
   #requeryMs: Millis = REQUERY_MS_MIN;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** When anybody last asked for our types, on the monotonic clock, by interface. */
+  /** When any host last queried these types, on the monotonic clock, by interface. */
   readonly #askedAt = new Map<string, Millis>();
   #closed = false;
 
@@ -62,13 +62,13 @@ export class MdnsBrowser {
     await Promise.all(stale.map(([, link]) => link.close()));
   }
 
-  /** Publish this on every link, now and on those that come. */
+  /** Publishes this on every present and future link. */
   advertise(advertisement: Advertisement): void {
     this.#advertisement = advertisement;
     for (const link of this.#links.values()) link.advertise(advertisement);
   }
 
-  /** Ask at once and start the back-off anew. */
+  /** Queries at once, and resets the back-off. */
   refresh(): void {
     this.#requeryMs = REQUERY_MS_MIN;
     this.#ask(0);
@@ -86,7 +86,6 @@ export class MdnsBrowser {
     for (const link of this.#links.values()) link.query(questions);
   }
 
-  /** What is known now. */
   services(): readonly ServiceSighting[] {
     return this.#cache.list();
   }
@@ -96,7 +95,7 @@ export class MdnsBrowser {
     return [...this.#links.values()].map((link) => link.interface);
   }
 
-  /** Say goodbye on every link and close. */
+  /** Withdraws the advertisement on every link, and closes. */
   async close(): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);

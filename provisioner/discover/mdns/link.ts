@@ -24,9 +24,9 @@ interface MulticastSocket {
 }
 
 export interface LinkEvents {
-  /** Records somebody multicast, with the sender's address. */
+  /** Received records, with the sender's address. */
   readonly onRecords: (records: readonly MdnsRecord[], from: string) => void;
-  /** Questions somebody asked, our own among them (they loop back). `answeredByAll`: every host will answer by multicast. */
+  /** Received queries, including this host's own. `answeredByAll`: every host will answer by multicast. */
   readonly onQuestions?: (questions: readonly MdnsQuestion[], from: string, answeredByAll: boolean) => void;
   /** A socket error. Discovery continues where it can. */
   readonly onProblem: (problem: string) => void;

@@ -18,7 +18,7 @@ export interface ServiceSighting {
   readonly txt: ReadonlyMap<string, string>;
   /** Addresses claimed for `host`; may include other links' addresses. */
   readonly addresses: readonly string[];
-  /** Where the packet really came from: the address to try first. */
+  /** The packet's source address, which is tried first. */
   readonly from: string;
   /** Name of the interface it was heard on. */
   readonly interface: string;
@@ -102,7 +102,7 @@ export class ServiceCache {
     return { changed, gone, questions };
   }
 
-  /** Forget what has not been confirmed in time; returns the services that went. */
+  /** Removes and returns the expired services. */
   expire(now: Millis): readonly ServiceSighting[] {
     const gone: ServiceSighting[] = [];
     for (const [key, service] of this.#services) if (service.expiresAt <= now && this.#services.delete(key)) gone.push(service);

@@ -24,7 +24,7 @@ export interface AgentProperties {
   readonly fingerprint: string;
   readonly protocolVersion: number;
   readonly agentVersion: string;
-  /** Null for members, and for machines that nobody has told to join. */
+  /** Null unless the machine is trying to join. */
   readonly pending: PendingProperties | null;
 }
 
@@ -76,7 +76,7 @@ export function decodeTxt(txt: ReadonlyMap<string, string>): AgentProperties | u
   return { meshTag, state, name, fingerprint, protocolVersion: Number(protocol), agentVersion, pending: state === 'member' ? null : decodePending(txt) };
 }
 
-/** Free texts are taken as far as they are printable; a strange model never hides a machine. */
+/** An unprintable text is left out, so that an odd model name does not hide a machine. */
 function decodePending(txt: ReadonlyMap<string, string>): PendingProperties | null {
   const why = txt.get('why');
   if (why === undefined) return null;

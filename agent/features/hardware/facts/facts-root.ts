@@ -16,7 +16,7 @@ export interface Space {
 
 /** A place to read hardware facts from. All paths are absolute paths of the described machine. */
 export interface FactsRoot {
-  /** True when a folder stands in for the machine. */
+  /** True if the facts come from a staged folder. */
   readonly staged: boolean;
   /** Where the agent keeps its state; the file system under it is the one that matters. */
   readonly statePath: string;
@@ -26,7 +26,7 @@ export interface FactsRoot {
   /** Names in a folder, sorted; empty where there is none. */
   list(path: string): readonly string[];
   exists(path: string): boolean;
-  /** Where a link leads, as a path of the described machine. */
+  /** The target of a symbolic link, as a path on the described machine. */
   target(path: string): string | null;
   /** Space of the file system that holds `path`; staged in `robonet-facts/space` as "BYTES FREE". */
   space(path: string): Space | null;

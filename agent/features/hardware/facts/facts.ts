@@ -3,7 +3,6 @@
  * next boot. `LiveFacts` change constantly.
  */
 
-/** What a block device is made of. */
 export type StorageKind = 'sd' | 'emmc' | 'nvme' | 'ssd' | 'hdd' | 'virtual' | 'unknown';
 
 /** Whether this is a physical machine, a virtual machine or a container. */
@@ -16,9 +15,9 @@ export interface Disk {
   readonly kind: StorageKind;
   readonly bytes: number;
   readonly model: string | null;
-  /** Card CID, disk serial or WWID: what tells two equal disks apart. */
+  /** The card's CID, or the disk's serial number or WWID. */
   readonly id: string | null;
-  /** Carries the root file system, as far as that can be told. */
+  /** It holds the root file system, if that is known. */
   readonly root: boolean;
 }
 
@@ -62,7 +61,7 @@ export interface HardwareRecord {
   readonly devices: readonly string[];
 }
 
-/** Facts that change by the second; what a poll reads. */
+/** The facts that each poll reads. */
 export interface LiveFacts {
   readonly temperatureCelsius: number | null;
   /** The supply voltage is too low right now. */

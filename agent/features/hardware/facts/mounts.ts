@@ -11,15 +11,15 @@ export interface Mount {
   readonly type: string;
   /** The same for every place where one file system is mounted. */
   readonly device: string;
-  /** It shows the file system from its top, not one of its folders. */
+  /** False for a bind mount of a subfolder. */
   readonly isWhole: boolean;
   /** The file system itself is read-only, not merely this view of it. */
   readonly readOnly: boolean;
 }
 
 /**
- * Mounted file systems in mount order. `mountinfo` tells a read-only file system (an error did that) from a read-only view of a
- * writable one (a hardened service sees all of `/` so); `/proc/mounts`, simpler to stage, is used where `mountinfo` is absent.
+ * Mounted file systems in mount order. `mountinfo` distinguishes a read-only file system from a read-only mount of a writable one, as a hardened service
+ * has for `/`. Without it, `/proc/mounts` is read.
  */
 export function readMounts(root: MountSource): readonly Mount[] {
   const detailed = root.text('/proc/self/mountinfo');

@@ -33,7 +33,7 @@ function fieldsOf(line: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Text that is not printable comes as a list of bytes, a field that is there twice as a list of texts, one that is too long as null. */
+/** journald gives unprintable text as a list of bytes, a repeated field as a list of texts, and an overlong field as null. */
 function journalText(value: unknown): string | undefined {
   if (typeof value === 'string') return value;
   if (!Array.isArray(value)) return undefined;
@@ -68,7 +68,7 @@ function timeWithoutYear(time: string, now: Millis): Millis {
 export function kernelMessage(record: string, bootedAt: Millis): LogMessage | undefined {
   const [, prefix = '', since = '', escaped = ''] = /^(\d+),\d+,(\d+),[^;\n]*;([^\n]*)/.exec(record) ?? [];
   if (prefix === '') return undefined;
-  // What is not ASCII comes as `\x0a`, byte for byte.
+  // Bytes outside ASCII are escaped like `\x0a`.
   const line = escaped.replace(/(?:\\x[\da-f]{2})+/g, (bytes) => Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString('utf8'));
   const [, program = 'kernel', text = line] = Number(prefix) < 8 ? [] : (/^([^\s:[\]]{1,64})(?:\[\d+\])?: (.*)$/.exec(line) ?? []);
   return { priority: Number(prefix) % 8, at: bootedAt + (Number(since) / 1_000_000) * SECOND, program, text };

@@ -8,7 +8,7 @@ export const processes: Answerer = ({ facts }) => {
   const pageBytes = 4_096;
   const programs = new Map<string, { count: number; memory: number }>();
   for (const pid of facts.list('/proc').filter((name) => /^\d+$/.test(name))) {
-    // Resident, without what it shares with others.
+    // Resident memory, without shared pages.
     const [, resident = 0, shared = 0] = (facts.text(`/proc/${pid}/statm`) ?? '').split(' ').map(Number);
     const program = programOf(facts, pid);
     if (program === null || resident === 0) continue;

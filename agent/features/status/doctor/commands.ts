@@ -1,4 +1,4 @@
-/** What `doctor` says of the wall that commands run behind here. Pure. */
+/** The findings of `doctor` about the sandbox for tasks. Pure. */
 import type { Finding } from '#agent/features/status/doctor/report.ts';
 import { PROTECT_PROC_VERSION } from '#agent/platform/sandbox/systemd-run.ts';
 import type { Confinement } from '#agent/platform/sandbox/this-machine.ts';

@@ -1,4 +1,4 @@
-/** Measures what `doctor` needs: the multicast probe, TCP attempts, the disk. The judging is in examine.ts. */
+/** Runs the probes of `doctor`: multicast, TCP and the disk. examine.ts turns the results into findings. */
 import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
@@ -33,18 +33,18 @@ export interface DoctorInputs {
   readonly verdict?: Promise<Verdict>;
   /** Round trip over the link with a member; rejects where there is none. */
   readonly ping: ((aid: string) => Promise<{ readonly rttMs: number }>) | null;
-  /** Typed now and configured addresses. */
+  /** Addresses from the command line and the configuration. */
   readonly peers: readonly string[];
   readonly portDefault: number;
   readonly stateDirectory: string;
-  /** What ended the agent, where it is not running. */
+  /** The fault that ended the agent, if it is not running. */
   readonly ended?: LastEnd | undefined;
   readonly binding: string | null;
   /** Known only to a running agent. */
   readonly board?: { readonly facts: FactsRoot; readonly runDirectory: string } | undefined;
 }
 
-/** Everything at once; takes about as long as its slowest part. */
+/** Runs all probes concurrently. */
 export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
   const began = performance.now();
   const [probe = null, attempts, verdict = null] = await Promise.all([
@@ -64,7 +64,7 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
     binding: inputs.binding,
     wall: Date.now(),
   });
-  // Only the agent knows what the agent may do.
+  // Only the agent can test its own permissions.
   const commands = inputs.status === null ? [] : [commandsFinding(confinementHere()), pluginsFinding(strictMechanism())];
   const board = inputs.board === undefined ? [] : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
   return { findings: [...findings, ...commands, ...board], tookMs: Math.round(performance.now() - began) };
@@ -91,7 +91,7 @@ function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
 }
 
 async function roundTrip(inputs: DoctorInputs, aid: string): Promise<number | null> {
-  // A link that is dying has not noticed yet: its answer is not waited for longer than a TCP attempt.
+  // A link may be dead without having noticed, so the ping gets the timeout of a TCP probe.
   const patience = new Promise<null>((resolve) => {
     setTimeout(() => {
       resolve(null);

@@ -1,7 +1,4 @@
-/**
- * Explains silence: from what the interfaces, the multicast probe, TCP attempts and the mesh itself show, to findings a
- * person can act on. Pure; the measuring is done by doctor.ts.
- */
+/** Turns the results of the probes (doctor.ts) and the mesh's status into findings with a next step. Pure. */
 import { endWords, type LastEnd } from '#agent/api/last-end.ts';
 import type { Finding, FindingLevel } from '#agent/features/status/doctor/report.ts';
 import type { MulticastProbe } from '#agent/features/discovery/discovery.ts';
@@ -16,7 +13,7 @@ import { TIMING_PROFILES, timingFaults } from '#mesh/consensus/config/timing.ts'
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
-/** One TCP attempt at a place somebody should listen. */
+/** The result of one TCP probe. */
 export interface Attempt {
   /** A node's name, or the address a person typed. */
   readonly subject: string;
@@ -30,7 +27,7 @@ export interface Attempt {
   readonly isUp: boolean;
 }
 
-/** What was measured about the place where state is kept. */
+/** Measurements of the state folder. */
 export interface DiskFacts {
   readonly path: string;
   readonly exists: boolean;
@@ -52,7 +49,7 @@ export interface Examination {
   readonly disk: DiskFacts;
   /** Null when the agent is not running. */
   readonly status: StatusView | null;
-  /** What ended the agent, where it does not run. */
+  /** The fault that ended the agent, if it is not running. */
   readonly ended: LastEnd | null;
   readonly binding: string | null;
   readonly wall: number;
@@ -61,7 +58,7 @@ export interface Examination {
 const FSYNC_SLOW_MS = 500;
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
 
-/** All findings, in the order in which the questions build on each other. */
+/** All findings, from the lowest network layer up. */
 export function examine(facts: Examination): readonly Finding[] {
   return [
     ...interfaces(facts),
@@ -79,7 +76,7 @@ function finding(check: string, subject: string, level: FindingLevel, text: stri
   return { check, subject, level, text, next };
 }
 
-/** One of several voters holds its disk and its links against the times of the mesh (C-74). One measurement: a hint, and no alarm. */
+/** On one of several voters, compares disk and link latency with the mesh's timing (C-74). It is one sample, so the finding is only a hint. */
 function timing({ status, disk, attempts }: Examination): readonly Finding[] {
   const voters = status?.nodes.filter(({ voter }) => voter) ?? [];
   if (status?.mesh == null || disk.fsyncMs === null || voters.length < 2 || !voters.some(({ self }) => self)) return [];
@@ -261,7 +258,6 @@ function versions({ status }: Examination): readonly Finding[] {
   );
 }
 
-/** What is wrong, and what helps. */
 function diskFault({ code, text }: NonNullable<DiskFacts['fault']>, freeBytes: number | null): readonly [string, string] {
   switch (code) {
     case 'ENOSPC':

@@ -1,4 +1,4 @@
-/** Whether a TCP port answers, and if not how: refused and silent mean different things to the person who must fix it. */
+/** Probes a TCP port, and distinguishes a refused connection from a timeout. */
 import { probePort } from '#mesh/transport/probe.ts';
 
 export type Reach =
@@ -7,7 +7,7 @@ export type Reach =
   | { readonly kind: 'silent'; readonly waitedMs: number }
   | { readonly kind: 'unreachable'; readonly why: string };
 
-/** Try to connect once; says nothing to the other side. */
+/** Connects once, and sends nothing. */
 export async function reach(host: string, port: number, waitMs: number): Promise<Reach> {
   const result = await probePort({ host, port }, { connectMs: waitMs });
   if (result.kind === 'open') return { kind: 'open', tookMs: result.tookMs };

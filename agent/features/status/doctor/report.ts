@@ -1,8 +1,8 @@
-/** What `doctor` found, as data: one finding per question asked, worst first for people, in order of asking here. */
+/** The findings of `doctor`, one for each check, in the order of the checks. */
 
 export type FindingLevel = 'ok' | 'notice' | 'warning' | 'critical';
 
-/** The answer to one question. */
+/** The result of one check. */
 export interface Finding {
   /** Stable name of the question: `interface`, `multicast-out`, `multicast-in`, `multicast-peer`, `unicast`, `pair`, `clock`, `version`, `identity`, `disk`, `mesh`, `timing`, `commands`, `plugins`, `condition`, `problem`. */
   readonly check: string;

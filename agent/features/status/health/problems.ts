@@ -6,7 +6,7 @@ import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
 import type { DrainStage, NodeView, StatusView } from '#mesh/node/state/views.ts';
 
-/** How many more voters may fall silent before nothing can be decided; negative when that has happened. */
+/** How many more voters may fail before the quorum is lost; negative once it is. */
 export function quorumMargin(status: StatusView): number | null {
   if (status.mesh === null) return null;
   const voters = status.nodes.filter((node) => node.voter);

@@ -22,7 +22,7 @@ export const healthReport = z.object({
   /** Null under an accelerated clock. */
   wall: z.number().nullable(),
   uptimeMs: z.number(),
-  /** How long some node that stays on has been running without a gap, as far as this one knows. */
+  /** The longest known uninterrupted run of an always-on node. */
   meshUptimeMs: z.number(),
   /** Members to which it has no working link. */
   unreached: z.array(z.string().max(80)).max(16).optional(),
