@@ -99,7 +99,7 @@ export function connectFirst(addresses: readonly string[], open: (address: strin
       socket.on('error', (error) => {
         errors.push(error);
         tryNext();
-        if (errors.length === addresses.length) reject(mostTelling(errors));
+        if (errors.length === addresses.length) reject(mostSpecific(errors));
       });
     };
     tryNext();
@@ -107,12 +107,12 @@ export function connectFirst(addresses: readonly string[], open: (address: strin
 }
 
 /** A missing IPv6 route is rarely the real cause. */
-function mostTelling(errors: readonly NodeJS.ErrnoException[]): Error {
+function mostSpecific(errors: readonly NodeJS.ErrnoException[]): Error {
   return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0] ?? new Error('the name has no address');
 }
 
 function causeOf(error: Error): Error {
-  return error instanceof AggregateError ? mostTelling(error.errors as Error[]) : error;
+  return error instanceof AggregateError ? mostSpecific(error.errors as Error[]) : error;
 }
 
 let trust: SecureContext | undefined;

@@ -14,7 +14,7 @@ import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
 
 /** A certificate or veto that is ready to be proposed. */
-export interface Ripe {
+export interface ReadyDecision {
   readonly kind: 'commit' | 'veto';
   readonly state: RequestState;
   readonly set: DecisionSet;
@@ -71,10 +71,10 @@ export class DecisionCollector {
   }
 
   /** Returns the certificates and vetoes that can be proposed, and drops the decisions of finished requests. */
-  ripe(approvals: Approvals, electorate: Electorate): readonly Ripe[] {
+  ripe(approvals: Approvals, electorate: Electorate): readonly ReadyDecision[] {
     const settled = [...approvals.requests.values()].filter(({ phase }) => phase !== 'open');
     for (const { request } of settled) this.#decisions.delete(hex(request.digest));
-    return openRequests(approvals).flatMap((state): readonly Ripe[] => {
+    return openRequests(approvals).flatMap((state): readonly ReadyDecision[] => {
       const { digest } = state.request;
       const all = this.of(state, electorate);
       const noes = all.filter(({ approves }) => !approves);

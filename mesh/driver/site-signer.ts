@@ -4,7 +4,7 @@ import type { SignKey } from '#core/crypto/crypto.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { isBacked, signStand, type Stand } from '#mesh/federation/backing.ts';
-import type { VoterWord } from '#mesh/federation/entries.ts';
+import type { VoterSignature } from '#mesh/federation/entries.ts';
 import { readSiteKeys, type SiteKeys, type SiteSignature, signSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import { aidText, parseAid } from '#mesh/hcth/identity-text.ts';
@@ -107,7 +107,7 @@ export class SiteSigner {
     const body = writeSiteKeys(before, keys, entropy(16));
     const list = readSiteKeys(crypto, before, body);
     const words: SiteSignature[] = [];
-    const voters: VoterWord[] = [];
+    const voters: VoterSignature[] = [];
     await Promise.all(
       this.#voters.map(async (voter) => {
         const fields = readFields(await this.#ask(voter, 'site.sign', body, this.onSign));

@@ -14,14 +14,14 @@ import { readWords, type SiteKeysEvent, wordsInput } from './site-keys.ts';
 import type { Mark } from './sites.ts';
 
 /** A voter's signature with the key of its own identity. */
-export interface VoterWord {
+export interface VoterSignature {
   readonly aid: Aid;
   readonly sig: Uint8Array;
 }
 
 export type SiteChange =
   /** New site keys, signed by the previous site keys for other meshes, and by a majority of voters for this one. */
-  | { readonly kind: 'site-seats'; readonly event: SiteKeysEvent; readonly voters: readonly VoterWord[] }
+  | { readonly kind: 'site-seats'; readonly event: SiteKeysEvent; readonly voters: readonly VoterSignature[] }
   /** A member asks another mesh for something. */
   | { readonly kind: 'site-ask'; readonly letter: FederationMessage; readonly by: Aid }
   /** Messages from a site, starting at position `first`, and its read position. */
@@ -96,7 +96,7 @@ function markOf(fields: Fields, epoch: string, number: string): Omit<Mark, 'head
   return { epoch: fields.integer(epoch, 0, Number.MAX_SAFE_INTEGER), number: fields.integer(number, 0, Number.MAX_SAFE_INTEGER) };
 }
 
-function readVoters(fields: Fields): readonly VoterWord[] {
+function readVoters(fields: Fields): readonly VoterSignature[] {
   return fields.list('m', LIMITS.siteKeysMax).map((value) => {
     const word = new Fields(value);
     const voter = { aid: word.bytes('a', 32), sig: word.bytes('s', 64) };

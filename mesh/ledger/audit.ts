@@ -11,7 +11,7 @@ import { VoterLog } from '#mesh/admission/voter-log.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { openEntry, unpackEntry, verifyEntry } from '#mesh/consensus/entry-codec.ts';
 import type { SealedEntry } from '#mesh/consensus/log.ts';
-import { keptIn } from '#mesh/consensus/node/believed-log.ts';
+import { keptIn } from '#mesh/consensus/node/committed-log.ts';
 import { lineageOf } from '#mesh/consensus/node/lineage.ts';
 import type { LogKeyPort } from '#mesh/consensus/node/other-history.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';

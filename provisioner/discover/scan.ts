@@ -10,7 +10,7 @@ import { decodeTxt, ROBONET_SERVICE } from './mdns/txt.ts';
 import { SightingMerge } from './merge.ts';
 import { readNeighbours } from './neighbours.ts';
 import type { HostRow, Sighting } from './sighting.ts';
-import { SshLooker } from './ssh-look.ts';
+import { BannerProber } from './ssh-look.ts';
 import { addressOfReverse, reverseName, subnetsOf, type Subnet } from './subnets.ts';
 
 export interface ScanOptions {
@@ -65,9 +65,9 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   const { subnets, skipped } = subnetsOf(interfaces);
   const problems = new Set<string>();
   let changedAt = performance.now();
-  const known = new SshLooker({ perSecond: knownPerSecond, openMax: knownOpenMax, onSighting: (sighting) => take(sighting) });
+  const known = new BannerProber({ perSecond: knownPerSecond, openMax: knownOpenMax, onSighting: (sighting) => take(sighting) });
   // A sweep probes unknown addresses, and lists only those that answer.
-  const sweep = new SshLooker({
+  const sweep = new BannerProber({
     perSecond: sweepPerSecond,
     openMax: sweepOpenMax,
     onSighting: (sighting) => (sighting.kind === 'ssh' || (sighting.kind === 'no-ssh' && sighting.why !== 'silent')) && take(sighting),

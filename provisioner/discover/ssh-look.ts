@@ -32,7 +32,7 @@ export function lookAtSsh(address: string, port: number, timeoutMs: number = loo
 }
 
 /** Probes SSH ports with limited rate and concurrency. */
-export class SshLooker {
+export class BannerProber {
   readonly #onSighting: (sighting: Sighting) => void;
   readonly #perSecond: number;
   readonly #openMax: number;

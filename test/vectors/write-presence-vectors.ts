@@ -13,7 +13,7 @@ import type { RmpInput } from '#core/msgpack/value.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { encodeSwimMessage } from '#mesh/membership/swim/codec.ts';
 import { SWIM_LIMITS as LIMITS } from '#mesh/membership/swim/limits.ts';
-import type { RowTold, SwimMessage, Update } from '#mesh/membership/swim/messages.ts';
+import type { GossipRow, SwimMessage, Update } from '#mesh/membership/swim/messages.ts';
 import { bytesFor } from '#test/kit/identities.ts';
 
 const aidOf = (name: string): Uint8Array => bytesFor(name, 32);
@@ -25,7 +25,7 @@ const alive: Update = { kind: 'alive', id: a, version: { incarnation: 3, counter
 const accuse: Update = { kind: 'accuse', id: b, version: { incarnation: 300, counter: 2 }, by: c };
 const shaky: Update = { kind: 'shaky', id: b, version: { incarnation: 2, counter: 5 }, by: c };
 const farewell: Update = { kind: 'farewell', id: b, version: { incarnation: 1, counter: 0 }, forGood: false };
-const row = (id: string, state: RowTold['state'], accusers: readonly string[] = []): RowTold => ({ id, version: { incarnation: 7, counter: 1 }, state, accusers });
+const row = (id: string, state: GossipRow['state'], accusers: readonly string[] = []): GossipRow => ({ id, version: { incarnation: 7, counter: 1 }, state, accusers });
 const many = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, index) => make(index));
 
 const accepted: readonly (readonly [string, SwimMessage])[] = [

@@ -23,7 +23,7 @@ export function conclusionDocument({ answered, found, unknown, anomalies, failed
 }
 
 /** Prints the result as text, and returns the exit code. */
-export function tellConclusion(graph: Graph, { answered, found, anomalies, failed, silent }: Conclusion, { output }: VerbContext, verbs = BUILT_IN): ExitCode {
+export function printConclusion(graph: Graph, { answered, found, anomalies, failed, silent }: Conclusion, { output }: VerbContext, verbs = BUILT_IN): ExitCode {
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   if (anomalies !== null) output.line(...anomalyLines(anomalies, count, output.palette.warn));
   else if (found !== null) output.line(...foundLines(found, count, stepOf(graph, 'synthesize')?.as === 'count', output.palette.dim, verbs));

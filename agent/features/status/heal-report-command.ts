@@ -7,7 +7,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { HealedSide, HealReport } from '#mesh/node/log/heal-report.ts';
-import type { Deed } from '#mesh/node/log/split-account.ts';
+import type { PartitionAction } from '#mesh/node/log/split-account.ts';
 
 /** Kinds of ledger entries, as people say them; what is not here is shown by its kind. */
 const DECISIONS: ReadonlyMap<string, string> = new Map([
@@ -72,11 +72,11 @@ function sideLines(side: HealedSide, number: number): readonly string[] {
   ];
 }
 
-function group<Item extends Deed>(heading: string, deeds: readonly Item[], words: (deed: Item) => string): readonly string[] {
+function group<Item extends PartitionAction>(heading: string, deeds: readonly Item[], words: (deed: Item) => string): readonly string[] {
   if (deeds.length === 0) return [`  ${heading}: nothing`];
   return [`  ${heading}:`, ...deeds.map((deed) => `    ${formatTimestamp(deed.at)}  ${words(deed)}`)];
 }
 
-function decisionWords({ what, index }: Deed): string {
+function decisionWords({ what, index }: PartitionAction): string {
   return `${index === null ? '' : `#${String(index)} `}${DECISIONS.get(what) ?? printable(what)}`;
 }

@@ -2,7 +2,7 @@
 import type { LastRun, ScheduleView } from '#agent/features/workflows/schedule.ts';
 import { concludeFrom } from '#agent/features/plans/conclusion.ts';
 import { type Graph, stepWords } from '#agent/features/plans/graph.ts';
-import { conclusionDocument, tellConclusion } from '#agent/features/plans/print-conclusion.ts';
+import { conclusionDocument, printConclusion } from '#agent/features/plans/print-conclusion.ts';
 import { graphFault } from '#agent/features/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -78,7 +78,7 @@ function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, co
   );
   if (conclusion !== null && conclusion.answered.length > 0) {
     output.line('');
-    tellConclusion(schedule.steps, conclusion, context, verbs);
+    printConclusion(schedule.steps, conclusion, context, verbs);
   }
   return schedule.last === null || schedule.last.state === 'well' ? EXIT.ok : EXIT.failed;
 }

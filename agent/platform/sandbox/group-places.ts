@@ -24,19 +24,19 @@ export function groupPlaces(self = '/proc/self'): readonly GroupPlace[] {
       [];
     if (root === undefined || top === undefined || [root, path, relative(root, path)].some((part) => part.includes('..'))) return [];
     const own = { folder: join(top, relative(root, path)), controllers };
-    const place = names === '' ? (handingDown(own.folder, top) ?? own) : own;
+    const place = names === '' ? (delegatingGroup(own.folder, top) ?? own) : own;
     return isWritable(place.folder) ? [place] : [];
   });
 }
 
 /** In cgroup v2, only the root or a group without processes can delegate controllers. Take the nearest, preferring one with `memory`. */
-function handingDown(folder: string, top: string): GroupPlace | undefined {
+function delegatingGroup(folder: string, top: string): GroupPlace | undefined {
   const mayHandDown = !existsSync(join(folder, 'cgroup.type')) || textOf(folder, 'cgroup.procs') === '';
   const offered = textOf(folder, 'cgroup.controllers').split(' ');
   const here = { folder, controllers: mayHandDown ? CONTROLLERS.filter((name) => offered.includes(name)) : [] };
   if (here.controllers.includes('memory')) return here;
   const isLimited = ['memory.max', 'memory.high', 'pids.max', 'cpu.max', 'cpuset.cpus', 'io.max'].some((file) => /^\d/.test(textOf(folder, file)));
-  const above = folder === top || isLimited ? undefined : handingDown(dirname(folder), top);
+  const above = folder === top || isLimited ? undefined : delegatingGroup(dirname(folder), top);
   return above ?? (here.controllers.length > 0 ? here : undefined);
 }
 

@@ -8,14 +8,14 @@ import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { SealedEntry } from '../log.ts';
 import { configurationIn } from '../raft/config-history.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
-import type { BelievedLog } from './believed-log.ts';
+import type { CommittedLog } from './committed-log.ts';
 import type { LogFault, Parting } from './log-effects.ts';
 import { believable, type Believed, type CommittedNotice } from './commit-rule.ts';
 import { type Claim, type LogKeyPort, OtherHistory, weigh } from './other-history.ts';
 
 export interface HistoryWatchOptions {
   readonly crypto: CryptoPort;
-  readonly log: BelievedLog;
+  readonly log: CommittedLog;
   /** Whether the sole voter is convicted, and so cannot choose between histories. */
   readonly isVoiceless: () => boolean;
   /** Each server's commit notice. */
@@ -124,7 +124,7 @@ export class HistoryWatch {
     const config = log.configAt(common);
     const believed = { index: common, digest: log.digestAt(common) ?? NO_BASE.digest, config };
     const theirs = parting.theirs.slice(0, believable(believed, parting.theirs, words()));
-    const counts = config.voters.length > 1 ? this.#weighVoices(believed, parting, theirs, now) : this.#weighClaims(config.voters[0], parting, theirs);
+    const counts = config.voters.length > 1 ? this.#chooseByQuorum(believed, parting, theirs, now) : this.#weighClaims(config.voters[0], parting, theirs);
     if (counts === 'theirs') return { kind: 'replace', parting: { ...parting, theirs } };
     if (counts === 'ours') return { kind: 'tell', peer: from };
     if (counts === 'later' || this.#parting === parting) return undefined;
@@ -145,7 +145,7 @@ export class HistoryWatch {
   }
 
   /** With several voters, the history that a quorum holds wins. No single key decides. */
-  #weighVoices(believed: Believed, parting: Parting, theirs: readonly SealedEntry[], { mono }: Instant): 'ours' | 'theirs' | 'later' | undefined {
+  #chooseByQuorum(believed: Believed, parting: Parting, theirs: readonly SealedEntry[], { mono }: Instant): 'ours' | 'theirs' | 'later' | undefined {
     const { log, words } = this.#options;
     const counts = theirs.length > 0 ? 'theirs' : believable(believed, log.behind(believed.index), words()) > 0 ? 'ours' : undefined;
     const before = this.#undecided;

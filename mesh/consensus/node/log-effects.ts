@@ -2,7 +2,7 @@
 import type { LogMessage, SealedEntry } from '../log.ts';
 import type { Answer, ConsensusEvent } from '../raft/inputs.ts';
 import type { ConsensusMessage } from '../raft/messages.ts';
-import type { LogState } from './believed-log.ts';
+import type { LogState } from './committed-log.ts';
 import type { LogKeyPort } from './other-history.ts';
 
 /** Names a background write. Compared by identity, so one from before a restart confirms nothing. */

@@ -2,8 +2,8 @@
 import type { Millis } from '#core/time/time.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { LogMessage } from '../log.ts';
-import type { BelievedLog } from './believed-log.ts';
-import type { SnapshotFerry } from './snapshot-ferry.ts';
+import type { CommittedLog } from './committed-log.ts';
+import type { SnapshotTransfer } from './snapshot-transfer.ts';
 
 /** A request for part of the log. */
 export type Fetch = Extract<LogMessage, { kind: 'fetch' | 'fetch-snapshot' }>;
@@ -11,8 +11,8 @@ export type Fetch = Extract<LogMessage, { kind: 'fetch' | 'fetch-snapshot' }>;
 export type Fetched = Extract<LogMessage, { kind: 'append' | 'snapshot' }>;
 
 interface Source {
-  readonly log: BelievedLog;
-  readonly ferry: SnapshotFerry;
+  readonly log: CommittedLog;
+  readonly ferry: SnapshotTransfer;
   readonly term: number;
   readonly bytesMax: number;
 }

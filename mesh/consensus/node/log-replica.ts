@@ -8,14 +8,14 @@ import { RAFT_LIMITS } from '../raft/limits.ts';
 import type { ConsensusMachine } from '../raft/machine.ts';
 import type { Judged } from '../snapshot/judge.ts';
 import { SnapshotTaker } from '../snapshot/taker.ts';
-import { BelievedLog } from './believed-log.ts';
+import { CommittedLog } from './committed-log.ts';
 import { type HistoryStep, HistoryWatch } from './history-watch.ts';
 import { type LogFault, type LogOutput, noOutput, type WriteTicket } from './log-effects.ts';
 import { LogJournal } from './log-journal.ts';
 import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
 import type { LogPeer } from './log-peer.ts';
 import type { LogKeyPort } from './other-history.ts';
-import { SnapshotFerry } from './snapshot-ferry.ts';
+import { SnapshotTransfer } from './snapshot-transfer.ts';
 
 type Notice = Extract<LogMessage, { kind: 'committed' }>;
 type HistoryHandler = (step: HistoryStep | undefined, now: Instant) => void;
@@ -23,14 +23,14 @@ type HistoryHandler = (step: HistoryStep | undefined, now: Instant) => void;
 export class LogReplica {
   readonly options: MeshLogOptions;
   readonly limits: Omit<typeof RAFT_LIMITS, keyof SnapshotPace> & SnapshotPace;
-  readonly log: BelievedLog;
+  readonly log: CommittedLog;
   readonly journal: LogJournal;
   /** A peer's snapshot, whose proof precedes the pending entries. It is installed when they commit. */
   ahead: Judged<LogKeyPort> | null = null;
   /** Entries that are verified but not yet known to be committed. */
   pending: SealedEntry[];
   readonly taker: SnapshotTaker;
-  readonly ferry = new SnapshotFerry();
+  readonly ferry = new SnapshotTransfer();
   readonly histories: HistoryWatch;
   fullness: Fullness;
   machine: ConsensusMachine | null = null;
@@ -64,7 +64,7 @@ export class LogReplica {
     this.limits = { ...RAFT_LIMITS, ...options.snapshots };
     this.fullness = options.fullness;
     this.taker = new SnapshotTaker(options.crypto);
-    this.log = new BelievedLog(options, snapshot);
+    this.log = new CommittedLog(options, snapshot);
     this.journal = new LogJournal(snapshot?.stored ?? null, entries, hard);
     const commit = Math.min(hard?.commit ?? Number.POSITIVE_INFINITY, this.journal.lastIndex);
     for (const sealed of entries) if (sealed.entry.index <= commit) this.log.commit(sealed);

@@ -2,7 +2,7 @@
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { type Configuration, isVoter } from '../config/configuration.ts';
 import type { ProposalKey, SealedEntry } from '../log.ts';
-import type { LogState, OpenSnapshot } from './believed-log.ts';
+import type { LogState, OpenSnapshot } from './committed-log.ts';
 import type { Parting } from './log-effects.ts';
 import type { MeshLogOptions } from './log-options.ts';
 import type { LogReplica } from './log-replica.ts';

@@ -3,7 +3,7 @@ import { isSnapshotPoint, type SealedEntry } from '../log.ts';
 import { ENTRY_KINDS } from '../raft/config-history.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
 import type { SnapshotContent, StoredSnapshot } from '../snapshot/snapshot.ts';
-import { keptIn } from './believed-log.ts';
+import { keptIn } from './committed-log.ts';
 import { hasRepairs, lineageOf, OTHER_HISTORY } from './lineage.ts';
 import type { LogReplica } from './log-replica.ts';
 import type { LogKeyPort } from './other-history.ts';

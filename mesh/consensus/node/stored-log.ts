@@ -16,7 +16,7 @@ import type { HardState } from '../raft/inputs.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
 import { decodeNamedState } from '../snapshot/named-state.ts';
 import { decodeSnapshot, type SnapshotContent, snapshotDigest, type StoredSnapshot } from '../snapshot/snapshot.ts';
-import type { OpenSnapshot } from './believed-log.ts';
+import type { OpenSnapshot } from './committed-log.ts';
 import { lineageOf } from './lineage.ts';
 import type { LogKeyPort } from './other-history.ts';
 

@@ -73,7 +73,7 @@ export interface SnapshotRequest {
 }
 
 /** A voter's signed digest of its state at an index. The leader commits it once a quorum reports the same. */
-export interface StateTold {
+export interface StateReport {
   readonly kind: 'state-told';
   readonly term: number;
   readonly index: number;
@@ -123,7 +123,7 @@ export type ConsensusMessage =
   | AppendReply
   | SnapshotRequest
   | SnapshotReply
-  | StateTold
+  | StateReport
   | TimeoutNow
   | RecoverRequest
   | RecoverReply;

@@ -19,7 +19,7 @@ import { VoteBook } from '../votes/vote-book.ts';
 import { ConfigHistory } from './config-history.ts';
 import type { Answer, Committed, ConsensusEvent, ConsensusOutput, HardState, Present, Write } from './inputs.ts';
 import type { RAFT_LIMITS } from './limits.ts';
-import type { ConsensusMessage, StateTold } from './messages.ts';
+import type { ConsensusMessage, StateReport } from './messages.ts';
 import type { Progress } from './progress.ts';
 import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { NO_BASE, RaftLog } from './raft-log.ts';
@@ -76,7 +76,7 @@ export interface Leading {
   readonly waiting: Map<string, { readonly key: ProposalKey; readonly index: number }>;
   changeKey: ProposalKey | null;
   /** Each server's latest state report. */
-  readonly states: Map<ServerId, StateTold>;
+  readonly states: Map<ServerId, StateReport>;
   /** Why an automatic configuration change is blocked. */
   waitsFor: string | null;
 }

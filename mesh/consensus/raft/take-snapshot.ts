@@ -10,7 +10,7 @@ import { signSnapshot, verifySnapshot } from '../snapshot/snapshot.ts';
 import type { CapturedState } from '../snapshot/taker.ts';
 import { ENTRY_KINDS } from './config-history.ts';
 import { diverged, maybeKeep } from './keep-snapshot.ts';
-import type { StateTold } from './messages.ts';
+import type { StateReport } from './messages.ts';
 import type { RaftNode } from './node.ts';
 import { appendOwn, spread } from './replicate.ts';
 import { becomeFollower } from './roles.ts';
@@ -35,7 +35,7 @@ export function tellState(node: RaftNode): void {
   node.tell(leader, { kind: 'state-told', term, index: base.index, form, digest, signature: signatureOf(node, digest) });
 }
 
-export function onStateTold(node: RaftNode, from: ServerId, message: StateTold): void {
+export function onStateTold(node: RaftNode, from: ServerId, message: StateReport): void {
   if (message.term !== node.term) return;
   node.leading?.states.set(from, message);
   nameState(node);
@@ -70,7 +70,7 @@ function isNamed({ log }: RaftNode, index: number): boolean {
 }
 
 /** If enough other voters agree on a different digest, the leader's own state is wrong. */
-function maybeDoubt(node: RaftNode, index: number, config: Configuration, told: readonly (readonly [ServerId, StateTold])[]): void {
+function maybeDoubt(node: RaftNode, index: number, config: Configuration, told: readonly (readonly [ServerId, StateReport])[]): void {
   const counts = new Map<string, number>();
   for (const [, { digest }] of told) counts.set(hex(digest), (counts.get(hex(digest)) ?? 0) + 1);
   if (Math.max(0, ...counts.values()) < quorumOf(config)) return;

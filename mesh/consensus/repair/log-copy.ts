@@ -6,12 +6,12 @@ import { bytesEqual } from '#core/bytes/bytes.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
 import { LOG_LIMITS } from '../limits.ts';
 import type { SealedEntry } from '../log.ts';
-import { keptIn, type OpenSnapshot } from '../node/believed-log.ts';
+import { keptIn, type OpenSnapshot } from '../node/committed-log.ts';
 import { lineageOf } from '../node/lineage.ts';
 import type { MeshLogOptions } from '../node/log-options.ts';
 import type { Fetch, Fetched } from '../node/log-peer.ts';
 import type { LogKeyPort } from '../node/other-history.ts';
-import { SnapshotFerry } from '../node/snapshot-ferry.ts';
+import { SnapshotTransfer } from '../node/snapshot-transfer.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
 import { judgeSnapshot } from '../snapshot/judge.ts';
 import type { SnapshotContent } from '../snapshot/snapshot.ts';
@@ -30,7 +30,7 @@ export class LogCopy implements WholeLog {
   wants: Fetch = { kind: 'fetch', from: 1 };
   readonly #options: CopyOptions;
   readonly #length: number;
-  readonly #ferry = new SnapshotFerry();
+  readonly #ferry = new SnapshotTransfer();
   #keys: LogKeyPort;
   #bytes = 0;
 

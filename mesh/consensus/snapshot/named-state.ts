@@ -12,7 +12,7 @@ import { verifySnapshot } from './snapshot.ts';
 export const DIGEST_ENTRY = 'raft-digest';
 
 /** A voter's signature over its state digest. */
-export interface StateWord {
+export interface StateSignature {
   readonly voter: ServerId;
   readonly signature: Uint8Array;
 }
@@ -22,7 +22,7 @@ export interface NamedState {
   /** The format version. States of different versions are not compared. */
   readonly form: number;
   readonly digest: Uint8Array;
-  readonly words: readonly StateWord[];
+  readonly words: readonly StateSignature[];
 }
 
 const FIELDS = 4;
@@ -51,7 +51,7 @@ export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   const count = reader.arrayHead();
   if (fields !== FIELDS || index === undefined || form === undefined || digest === undefined || count === undefined) return undefined;
   if (count > 2 * CONFIG_LIMITS.votersMax || count % 2 !== 0) return undefined;
-  const words: StateWord[] = [];
+  const words: StateSignature[] = [];
   for (let at = 0; at < count; at += 2) {
     const voter = reader.str(CONFIG_LIMITS.idBytesMax);
     const signature = reader.bin(64);

@@ -7,12 +7,12 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { AID_BYTES, aidText, parseAid } from '#mesh/hcth/identity-text.ts';
 import { assert } from '#core/errors/assert.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
-import type { RowTold, SwimMessage, Update } from './messages.ts';
+import type { GossipRow, SwimMessage, Update } from './messages.ts';
 import type { Version } from './version.ts';
 
 const KINDS = ['probe', 'ack', 'ask', 'nack', 'news', 'digest', 'rows'] as const satisfies readonly SwimMessage['kind'][];
 const UPDATE_KINDS = ['alive', 'accuse', 'farewell', 'shaky'] as const satisfies readonly Update['kind'][];
-const ROW_STATES = ['here', 'down', 'stopped', 'left'] as const satisfies readonly RowTold['state'][];
+const ROW_STATES = ['here', 'down', 'stopped', 'left'] as const satisfies readonly GossipRow['state'][];
 const HASH_BYTES = 4;
 /** An upper bound for the header of a `rows` message. */
 const ROWS_HEAD_BYTES = 32;
@@ -138,7 +138,7 @@ function readUpdate(reader: RmpReader): Update | undefined {
 }
 
 /** As many rows as fit, whole ones. */
-function writeRows(writer: RmpWriter, rows: readonly RowTold[], bytesMax: number): void {
+function writeRows(writer: RmpWriter, rows: readonly GossipRow[], bytesMax: number): void {
   const written = rows.map((row) => rowBytes(row));
   let count = 0;
   let bytes = writer.length;
@@ -151,7 +151,7 @@ function writeRows(writer: RmpWriter, rows: readonly RowTold[], bytesMax: number
   for (const row of written.slice(0, count)) writer.raw(row);
 }
 
-function rowBytes({ id, version, state, accusers }: RowTold): Uint8Array {
+function rowBytes({ id, version, state, accusers }: GossipRow): Uint8Array {
   const writer = rowScratch.reset();
   writer.arrayHead(5);
   writeId(writer, id);
@@ -162,7 +162,7 @@ function rowBytes({ id, version, state, accusers }: RowTold): Uint8Array {
   return writer.copy();
 }
 
-function readRow(reader: RmpReader): RowTold | undefined {
+function readRow(reader: RmpReader): GossipRow | undefined {
   const id = reader.arrayHead() === 5 ? readId(reader) : undefined;
   const version = id === undefined ? undefined : readVersion(reader);
   const state = version === undefined ? undefined : ROW_STATES[reader.uint(ROW_STATES.length - 1) ?? ROW_STATES.length];

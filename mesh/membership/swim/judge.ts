@@ -5,7 +5,7 @@
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { LocalHealth } from './health.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
-import type { RowTold, Update } from './messages.ts';
+import type { GossipRow, Update } from './messages.ts';
 import { type Case, isSuspicious, suspicionMs } from './suspicion.ts';
 import type { MemberState, MemberTable, Row } from './table.ts';
 import { compareVersions, isPlausibleRise, type Version, versionAbove } from './version.ts';
@@ -143,7 +143,7 @@ export class Judge {
   }
 
   /** Applies a row of another member's table. Returns whether it was new. */
-  onRow(row: RowTold, from: string, now: Millis): boolean {
+  onRow(row: GossipRow, from: string, now: Millis): boolean {
     const { id, version } = row;
     switch (row.state) {
       case 'here':

@@ -10,7 +10,7 @@ export type Update =
   | { readonly kind: 'shaky'; readonly id: string; readonly version: Version; readonly by: string };
 
 /** A row of the member table, as exchanged. */
-export interface RowTold {
+export interface GossipRow {
   readonly id: string;
   readonly version: Version;
   readonly state: 'here' | 'down' | 'stopped' | 'left';
@@ -31,4 +31,4 @@ export type SwimMessage =
   /** The hashes of the sender's table, by bucket. */
   | { readonly kind: 'digest'; readonly members: number; readonly hashes: readonly number[] }
   /** The rows of some parts; `answer` asks for the same rows back. */
-  | { readonly kind: 'rows'; readonly buckets: readonly number[]; readonly rows: readonly RowTold[]; readonly answer: boolean };
+  | { readonly kind: 'rows'; readonly buckets: readonly number[]; readonly rows: readonly GossipRow[]; readonly answer: boolean };

@@ -6,7 +6,7 @@ import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { Directory } from './directory.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
-import type { RowTold, SwimMessage } from './messages.ts';
+import type { GossipRow, SwimMessage } from './messages.ts';
 import type { MemberTable } from './table.ts';
 
 type Digest = Extract<SwimMessage, { kind: 'digest' }>;
@@ -71,7 +71,7 @@ export class Sync {
   }
 
   /** The rows of these buckets. If they exceed one message, it starts at a random row. */
-  rowsOf(buckets: readonly number[], directory: Directory): readonly RowTold[] {
+  rowsOf(buckets: readonly number[], directory: Directory): readonly GossipRow[] {
     const ids = buckets.flatMap((index) => directory.bucket(index));
     const start = ids.length > LIMITS.syncRowsMax ? Math.floor(this.#rng.next() * ids.length) : 0;
     return [...ids.slice(start), ...ids.slice(0, start)].slice(0, LIMITS.syncRowsMax).map((id) => this.#table.told(id));

@@ -5,7 +5,7 @@
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Directory, hashOf } from './directory.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
-import type { RowTold } from './messages.ts';
+import type { GossipRow } from './messages.ts';
 import type { Case } from './suspicion.ts';
 import { type Version, VERSION_NONE } from './version.ts';
 
@@ -96,7 +96,7 @@ export class MemberTable {
   }
 
   /** A row in the form that is gossiped. */
-  told(id: string): RowTold {
+  told(id: string): GossipRow {
     const row = this.peek(id);
     return { id, version: row.version, state: hereOr(row.state), accusers: row.state === 'down' ? row.accusers.slice(0, LIMITS.rowAccusersMax) : [] };
   }
@@ -134,11 +134,11 @@ export class MemberTable {
   }
 }
 
-function hereOr(state: MemberState): RowTold['state'] {
+function hereOr(state: MemberState): GossipRow['state'] {
   return state === 'up' || state === 'suspect' ? 'here' : state;
 }
 
-const STATE_SALT: Readonly<Record<RowTold['state'], number>> = { here: 11, down: 12, stopped: 13, left: 14 };
+const STATE_SALT: Readonly<Record<GossipRow['state'], number>> = { here: 11, down: 12, stopped: 13, left: 14 };
 
 /** Suspicions are transient, and excluded from the hash. */
 function rowHash(id: string, { version, state }: Pick<Row, 'version' | 'state'>): number {

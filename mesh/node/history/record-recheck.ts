@@ -36,7 +36,7 @@ export class RecordRecheck {
     if (peer === undefined) return;
     const contexts = [...this.#node.contexts.values()].filter((context) => context.recheck?.peer.text === key);
     const fault = this.#judge(peer, record, contexts[0]?.recheck?.block ?? null);
-    if (fault !== undefined) this.#blameOurselves(peer, fault);
+    if (fault !== undefined) this.#discardOwnRecord(peer, fault);
     const ifSound = this.#waiting.get(key);
     this.#waiting.delete(key);
     if (fault === undefined) ifSound?.();
@@ -72,7 +72,7 @@ export class RecordRecheck {
   }
 
   /** Discards the local record of the peer's position, so that the peer's applies (R7). */
-  #blameOurselves(peer: Peer, fault: string): void {
+  #discardOwnRecord(peer: Peer, fault: string): void {
     peer.forgetPlace();
     this.#node.event(
       'RECORD_UNSOUND',

@@ -4,7 +4,7 @@
  */
 import type { Millis } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
-import type { Deed, SplitAccount } from './split-account.ts';
+import type { PartitionAction, SplitAccount } from './split-account.ts';
 
 /** A member and its record; null if it sent none. */
 export interface Witness {
@@ -14,7 +14,7 @@ export interface Witness {
 }
 
 /** An action and the node on which it happened. */
-export interface ReportedDeed extends Deed {
+export interface ReportedAction extends PartitionAction {
   readonly node: string;
 }
 
@@ -26,10 +26,10 @@ export interface HealedSide {
   readonly leader: string | null;
   /** The voters that this side could reach; null if none of its members reported. */
   readonly voters: SplitAccount['voters'] | null;
-  readonly decided: readonly Deed[];
-  readonly refused: readonly ReportedDeed[];
+  readonly decided: readonly PartitionAction[];
+  readonly refused: readonly ReportedAction[];
   /** Dropped entries. Several members may have held the same one. */
-  readonly dropped: readonly Deed[];
+  readonly dropped: readonly PartitionAction[];
 }
 
 export interface HealReport {
@@ -64,7 +64,7 @@ export function healReport(self: Witness & { readonly account: SplitAccount }, o
 function sideOf(witnesses: readonly Witness[], names: ReadonlyMap<AidText, string>): HealedSide {
   const accounts = witnesses.flatMap(({ name, account }) => (account === null ? [] : [{ name, ...account }]));
   const newest = accounts.reduce<(typeof accounts)[number] | null>((best, account) => (best === null || account.term > best.term ? account : best), null);
-  const entries = (of: 'decided' | 'dropped'): readonly Deed[] => {
+  const entries = (of: 'decided' | 'dropped'): readonly PartitionAction[] => {
     const known = new Map(accounts.flatMap((account) => account[of].newest.map((deed) => [`${String(deed.index)} ${String(deed.at)}`, deed])));
     return [...known.values()].toSorted((a, b) => (a.index ?? 0) - (b.index ?? 0));
   };

@@ -10,7 +10,7 @@ import type { ApprovalEffect } from '#mesh/approvals/apply.ts';
 import { type Timing, TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
 import type { Fullness } from '#mesh/consensus/lease/storage-watch.ts';
 import type { LogEntry, LogMessage, SealedEntry } from '#mesh/consensus/log.ts';
-import type { LogState } from '#mesh/consensus/node/believed-log.ts';
+import type { LogState } from '#mesh/consensus/node/committed-log.ts';
 import type { LogFault, LogOutput, Parting, Replaced } from '#mesh/consensus/node/log-effects.ts';
 import { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { genesisIn, readStoredLog, type StoredLog } from '#mesh/consensus/node/stored-log.ts';

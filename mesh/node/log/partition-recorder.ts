@@ -10,7 +10,7 @@ import type { Rpc } from '#mesh/node/links/rpc.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { LogReplica } from './log-replica.ts';
-import { decodeSplitAccount, type Deed, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withDeed } from './split-account.ts';
+import { decodeSplitAccount, type PartitionAction, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withDeed } from './split-account.ts';
 
 interface Away {
   /** When it was last heard, by the local wall clock. */
@@ -30,9 +30,9 @@ export class PartitionRecorder {
   readonly #node: NodeContext;
   readonly #away = new Map<AidText, Away>();
   /** The latest commands refused for lack of a quorum. A partition's are selected when it ends. */
-  #refused: readonly Deed[] = [];
+  #refused: readonly PartitionAction[] = [];
   /** The latest overwritten entries, with when they were dropped. That can precede the return of any member. */
-  #dropped: readonly { readonly deed: Deed; readonly droppedAt: Millis }[] = [];
+  #dropped: readonly { readonly deed: PartitionAction; readonly droppedAt: Millis }[] = [];
   #account: SplitAccount | null = null;
   /** When the record is complete: no member has returned for a while, and conflicting entries have been dropped. */
   #settlesAt: Millis = NEVER;
@@ -139,7 +139,7 @@ export class PartitionRecorder {
 }
 
 /** Describes an entry for the report; undefined for the log's internal entries. */
-function deedOf(kind: string, body: Uint8Array, at: Millis, index: number): Deed | undefined {
+function deedOf(kind: string, body: Uint8Array, at: Millis, index: number): PartitionAction | undefined {
   const isDecision = kind === ENTRY_KINDS.config || decodeChange(kind, body) !== undefined;
   return isDecision ? { what: kind, at, index } : undefined;
 }

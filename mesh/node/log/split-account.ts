@@ -11,7 +11,7 @@ import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 export const SPLIT_METHOD = 'mesh.split';
 
 /** Something that was decided, refused or dropped. */
-export interface Deed {
+export interface PartitionAction {
   /** The kind of a decision (`token`, `admit`, …) or of a command (`invite`, …). */
   readonly what: string;
   /** By the clock of the node that did it. */
@@ -21,9 +21,9 @@ export interface Deed {
 }
 
 /** The total count, and the latest items. */
-export interface Deeds {
+export interface PartitionActions {
   readonly count: number;
-  readonly newest: readonly Deed[];
+  readonly newest: readonly PartitionAction[];
 }
 
 /** Times are those of the node's own wall clock. */
@@ -37,15 +37,15 @@ export interface SplitAccount {
   readonly leader: AidText | null;
   /** The reachable voters, all voters, and the quorum. */
   readonly voters: { readonly reached: number; readonly all: number; readonly quorum: number };
-  readonly decided: Deeds;
+  readonly decided: PartitionActions;
   /** Commands refused for lack of a quorum. */
-  readonly refused: Deeds;
+  readonly refused: PartitionActions;
   /** Uncommitted local entries that the other side overwrote. */
-  readonly dropped: Deeds;
+  readonly dropped: PartitionActions;
 }
 
 /** Adds an item, dropping the oldest beyond the limit. */
-export function withDeed({ count, newest }: Deeds, deed: Deed): Deeds {
+export function withDeed({ count, newest }: PartitionActions, deed: PartitionAction): PartitionActions {
   return { count: count + 1, newest: [...newest, deed].slice(-LIMITS.deedsMax) };
 }
 
@@ -53,7 +53,7 @@ export function withDeed({ count, newest }: Deeds, deed: Deed): Deeds {
 export function encodeSplitAccount(account: SplitAccount): Uint8Array {
   const { from, until, together, apart, term, leader, voters, decided, refused, dropped } = account;
   const ids = (texts: readonly AidText[]): Uint8Array[] => texts.slice(0, LIMITS.splitNamesMax).flatMap((text) => parseAid(text) ?? []);
-  const deeds = ({ count, newest }: Deeds) => ({ n: count, l: newest.map(({ what, at, index }) => [what, Math.floor(at), index]) });
+  const deeds = ({ count, newest }: PartitionActions) => ({ n: count, l: newest.map(({ what, at, index }) => [what, Math.floor(at), index]) });
   return encodeRmp({
     f: Math.floor(from),
     u: Math.floor(until),
@@ -90,11 +90,11 @@ function readIds(map: RmpMap, key: string): readonly AidText[] | undefined {
   return ids?.length === list?.length ? ids : undefined;
 }
 
-function readDeeds(map: RmpMap | undefined): Deeds | undefined {
+function readDeeds(map: RmpMap | undefined): PartitionActions | undefined {
   const count = map === undefined ? undefined : intField(map, 'n');
   const list = map === undefined ? undefined : listField(map, 'l', LIMITS.deedsMax);
   if (count === undefined || list === undefined) return undefined;
-  const newest: Deed[] = [];
+  const newest: PartitionAction[] = [];
   for (const value of list) {
     const [what, at, index] = listOf(value, 3) ?? [];
     const deed = { what: strOf(what, 32), at: intOf(at), index: index === null ? null : intOf(index) };

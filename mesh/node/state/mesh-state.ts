@@ -11,7 +11,7 @@ import { findMember, type Member, type Registry, type RemovedIdentity } from '#m
 import type { Electorate } from '#mesh/approvals/electorate.ts';
 import type { Approvals } from '#mesh/approvals/state.ts';
 import type { SealedEntry } from '#mesh/consensus/log.ts';
-import type { LogState } from '#mesh/consensus/node/believed-log.ts';
+import type { LogState } from '#mesh/consensus/node/committed-log.ts';
 import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { type AppliedLedger, applyToLedger, electorateOf, foundLedger, type Ledger, skipInLedger } from '#mesh/ledger/ledger.ts';

@@ -1,4 +1,4 @@
-/** What can happen in a story. Deeds take no time unless they say so; commands have the words of `robonet`. */
+/** What can happen in a story. PartitionActions take no time unless they say so; commands have the words of `robonet`. */
 import { HOUR, type Millis, SECOND } from '#core/time/time.ts';
 import { withPlan } from '../mender.ts';
 import { spanOf, Unreadable } from './sentence.ts';

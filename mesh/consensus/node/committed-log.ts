@@ -41,7 +41,7 @@ export function keptIn(crypto: CryptoPort, { bytes }: StoredSnapshot): readonly 
 /** Signature and framing of an entry in the journal. */
 const RECORD_HEAD_BYTES = 128;
 
-export class BelievedLog {
+export class CommittedLog {
   readonly #origin: LogOrigin;
   #snapshot: OpenSnapshot | null = null;
   #log = new RaftLog(NO_BASE, []);

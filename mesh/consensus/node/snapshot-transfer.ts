@@ -8,7 +8,7 @@ type Piece = Extract<LogMessage, { kind: 'snapshot' }>;
 /** The message overhead of a piece. */
 const HEAD_BYTES = 64;
 
-export class SnapshotFerry {
+export class SnapshotTransfer {
   #packed: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
   #incoming: { readonly index: number; readonly bytes: Uint8Array; offset: number } | null = null;
 
