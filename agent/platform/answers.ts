@@ -46,3 +46,14 @@ export function droppedBefore(what: string, oldestAt: number, range: TimeRange |
 export function unknownFor(nodes: readonly string[]): string {
   return nodes.length === 0 ? '' : ` It is unknown for ${listOf(nodes)}, which did not answer.`;
 }
+
+/** A program's output has no levels, so its errors are found by their words. Empty if they were not asked for. */
+export function troubleIn(lines: readonly { readonly text: string }[], asked: readonly string[] | undefined): string {
+  if (asked === undefined || lines.length === 0) return '';
+  const found = lines.filter(({ text }) => /error|\berr\b|warn|exception|fail|fatal|panic|crash|crit/i.test(text));
+  const last = found.at(-1);
+  const read = `Of the latest ${counted(lines.length, 'line')}`;
+  return last === undefined
+    ? `${read}, none names an error or a warning.`
+    : `${read}, ${String(found.length)} with an error or a warning; the last: "${last.text}".`;
+}

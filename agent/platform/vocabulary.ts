@@ -139,8 +139,13 @@ interface FrameWords {
   readonly examples: readonly [string, ...string[]];
   /** One word of each list must be said, in any order and any inflection. `=models` is only that form. */
   readonly nouns?: readonly string[];
-  /** Words that may be said, because the answer or the change covers them anyway. Any other content word rules the frame out. */
+  /**
+   * Words that may be said, because the answer or the change covers them anyway. Any other content word rules the frame out. A word that filters or ranks
+   * belongs in a slot with `choices`.
+   */
   readonly also?: string;
+  /** The answer gives the state of each thing, so the question may be negated: "which apps are not running?" */
+  readonly coversNegation?: true;
   /** Wins over a query of the machines with the same words: always, or if the mesh has such names. */
   readonly precedes?: true | NameType;
   /** The answer covers the past. Without this or a time range, an answer to a question in a past tense says that the past is unknown. */
@@ -229,8 +234,8 @@ export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay,
         sick, faulty, busted, kaput, healthcheck, health check, fault`;
 
 /** Further words of such a question. */
-export const ABOUT_STATE = `${STATE_WORDS}, not, no, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently,
-        right, cause, reason, explain, go wrong, went wrong, constantly, all time, always, longer, any longer, in trouble, slow, flaky`;
+export const ABOUT_STATE = `${STATE_WORDS}, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently,
+        right, cause, reason, explain, go wrong, went wrong, constantly, all time, always, any longer, in trouble, slow, flaky`;
 
 /** Ways to ask for the latest of something, and for its time. */
 export const LATEST_WORDS = `last, latest, recent, most recent, most recently, newest, when, how long ago, how long since, how old, time, date, ever, at what time, what time, what day,
@@ -246,8 +251,11 @@ export const LOG_WORDS =
   'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging, console, journal, spit out, logfile, log file, cat log, printout, diary';
 
 /** Further words of such a question. */
-export const ABOUT_LOGS = `last, latest, recent, most recent, few, newest, out, written, wrote, write, line, entry, error, warning, file, new, end, was, were, recently, lately, raw, full,
-        complete, final, bit, problem, failure, crash, reported, produced, record`;
+export const ABOUT_LOGS = `last, latest, recent, most recent, few, newest, out, written, wrote, write, line, entry, file, new, end, was, were, recently, lately, raw, full,
+        complete, final, bit, reported, produced, record`;
+
+/** The slot for "errors in the log". `troubleIn` answers it. */
+export const LOG_TROUBLE = { type: { choices: { trouble: 'error, warning, exception, problem, failure, crash, complaining' } } } as const;
 
 /**
  * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:

@@ -1,5 +1,5 @@
 /** Sentences about alerts. */
-import { droppedBefore, listing, listOf, momentWords, rangeWords, withLead } from '#agent/platform/answers.ts';
+import { counted, droppedBefore, listing, listOf, momentWords, rangeWords, withLead } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   type Answer,
@@ -13,6 +13,7 @@ import {
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
+import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS } from './limits.ts';
 
 const ALERT: NameType = {
@@ -24,8 +25,20 @@ const RULE: NameType = { ...ALERT, nouns: 'rule', list: async (api) => (await ap
 const SILENCE: NameType = { nouns: 'silence', list: async (api) => (await api.call('alerts.list', {})).silences.map(({ id }) => id) };
 const ALERTS = 'alert, alarm, notification, alerting, pager';
 
-const ABOUT_ALERTS = `active, open, going off, go off, went off, triggered, raised, status, new, outstanding, unacknowledged, critical, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, resolved, history, warning, attention, missed, miss, came in, received, important, serious, urgent, up, state,
-  on, going, unread, unacked, acknowledged, ongoing, live, raise, trigger, about, mean, bad, send, problem, wrong, cause, still on, red, cleared`;
+const ABOUT_ALERTS = `active, open, going off, go off, went off, triggered, raised, status, new, outstanding, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, history, warning, attention, missed, miss, came in, received, up, state,
+  on, going, ongoing, live, raise, trigger, about, mean, bad, send, problem, wrong, cause, still on, red`;
+const KINDS = {
+  critical: 'critical, important, serious, urgent',
+  unacknowledged: 'unacknowledged, unacked, unread, not acknowledged',
+  acknowledged: 'acknowledged',
+  resolved: 'resolved, cleared',
+};
+const kinds = { type: { choices: KINDS } } as const;
+const ALERTS_SAID_MAX = 5;
+
+function kindsOf({ severity, state, acknowledgedBy }: AlertView): readonly string[] {
+  return [severity, state, acknowledgedBy === null ? 'unacknowledged' : 'acknowledged'];
+}
 
 function conditionOf({ when, problem }: OutputOf<Api['alerts.rules']>['rules'][number]): string | null {
   return when === undefined ? (problem ?? null) : `${when.metric} ${when.operator} ${String(when.threshold)}`;
@@ -33,20 +46,31 @@ function conditionOf({ when, problem }: OutputOf<Api['alerts.rules']>['rules'][n
 
 function alertsAnswer(
   { alerts: all }: OutputOf<Api['alerts.list']>,
-  { node, range, rule }: { readonly rule?: string; readonly node: string | undefined; readonly range: TimeRange | undefined },
+  {
+    node,
+    range,
+    rule,
+    kinds = [],
+  }: { readonly rule?: string; readonly kinds?: readonly string[] | undefined; readonly node: string | undefined; readonly range: TimeRange | undefined },
 ): Answer {
   const overlaps = (from: number, to: number | null): boolean => range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
-  const alerts = all
+  const inScope = all
     .filter((alert) => alert.rule === (rule ?? alert.rule))
     .filter(
       ({ nodes, state, startedAt, endedAt }) =>
         (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
     );
-  const none = `No ${rule === undefined ? '' : `${rule} `}alerts are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
+  const alerts = inScope.filter((alert) => kinds.every((kind) => kindsOf(alert).includes(kind)));
+  const said = alerts.slice(0, ALERTS_SAID_MAX).map(({ summary, state }) => (state === 'resolved' ? `${summary} (resolved).` : `${summary}.`));
+  const notes = [
+    ...(alerts.length > said.length ? [`The table has ${String(alerts.length - said.length)} more.`] : []),
+    ...(inScope.length > alerts.length ? [`Not listed: ${counted(inScope.length - alerts.length, 'other alert')}.`] : []),
+  ];
+  const none = `No ${[...kinds, ...(rule === undefined ? [] : [rule]), 'alerts'].join(' ')} are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
   const isFull = range !== undefined && all.length >= ALERT_LIMITS.historyMax;
   return withLead(
     {
-      text: alerts.length === 0 ? none : `${alerts.map(({ summary, state }) => (state === 'resolved' ? `${summary} (resolved)` : summary)).join('. ')}.`,
+      text: [...(alerts.length === 0 ? [none] : said), ...notes].join(' '),
       rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
     },
     ...(isFull ? droppedBefore('Alerts', Math.min(...all.filter(({ endedAt }) => endedAt !== null).map(({ startedAt }) => startedAt)), range) : []),
@@ -88,7 +112,7 @@ export const vocabulary: Vocabulary = {
       ],
       nouns: [`${ALERTS}, firing, fired, paged, beeping, alarming`],
       also: ABOUT_ALERTS,
-      slots: { node: { type: 'node' }, range: { type: 'range' } },
+      slots: { node: { type: 'node' }, range: { type: 'range' }, kinds },
       input: ({ range }) => (range === undefined ? {} : { all: true }),
       answer: alertsInTense,
     }),
@@ -98,7 +122,7 @@ export const vocabulary: Vocabulary = {
       examples: ['alert history [of {node}] {range}'],
       nouns: [ALERTS, 'history, past, earlier, old, previous, resolved, cleared, recent, last, latest, was, were, did, =missed, =fired'],
       also: ABOUT_ALERTS,
-      slots: { node: { type: 'node' }, range: { type: 'range', fallback: 'in the last 7 days' } },
+      slots: { node: { type: 'node' }, range: { type: 'range', fallback: 'in the last 7 days' }, kinds },
       input: () => ({ all: true }),
       answer: alertsAnswer,
     }),

@@ -1,5 +1,5 @@
 /** Sentences about the audit, the policy and the operators. */
-import { counted, isWithin, listing, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
 import { type Answer, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { Fault } from '#core/errors/fault.ts';
 
@@ -78,7 +78,15 @@ export const vocabulary: Vocabulary = {
       also: 'approval, quorum, mode, needed, required, reboot need, reboot require, reboot, shutdown, security, open, closed, take, must, approve, sign, rule, current, risky, dangerous, wipe',
       input: () => ({}),
       answer: ({ admission, voters, commands }) => ({
-        text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}.`,
+        text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}. Approvals needed: ${[...Map.groupBy(commands, ({ needed }) => needed)]
+          .map(
+            ([needed, own]) =>
+              `${String(needed)} for ${listOf(
+                own.map(({ name }) => name),
+                5,
+              )}`,
+          )
+          .join('; ')}.`,
         rows: commands.map(({ name, risk, needed }) => ({ command: name, risk, approvals: needed })),
       }),
     }),
@@ -97,10 +105,10 @@ export const vocabulary: Vocabulary = {
       precedes: true,
       input: () => ({}),
       answer: (operators) => ({
-        text: listing(
+        text: `${listing(
           'operator',
           operators.map(({ name, role }) => `${name} (${role})`),
-        ),
+        )} The local accounts of the nodes are not listed.`,
       }),
     }),
   ],

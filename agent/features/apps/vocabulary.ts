@@ -1,6 +1,6 @@
 /** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
 import type { ServiceView } from '#agent/features/services/contract.ts';
-import { listing, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
@@ -8,6 +8,7 @@ import {
   type Answer,
   commandFrame,
   frame,
+  LOG_TROUBLE,
   LOG_WORDS,
   type NameType,
   STATE_WORDS,
@@ -69,6 +70,7 @@ export const vocabulary: Vocabulary = {
         'are [all] [the|my] apps (running|healthy|okay)',
       ],
       nouns: [`${APPS}, container, docker container, docker ps, compose ps`],
+      coversNegation: true,
       also: `${ABOUT_STATE}, deployed, installed, hosted, self-hosted, set up, docker, podman, compose, restarting, exited, run, host, live, located, use, installed apps,
         available`,
       precedes: true,
@@ -81,6 +83,7 @@ export const vocabulary: Vocabulary = {
       commands: ['app list'],
       examples: ['list the containers of {app}'],
       nouns: ['container'],
+      coversNegation: true,
       also: `${ABOUT_STATE}, make up, part of, run, inside, consist`,
       slots: { app, container: { type: CONTAINER } },
       input: ({ app }) => ({ name: app }),
@@ -91,6 +94,7 @@ export const vocabulary: Vocabulary = {
       commands: ['app list'],
       examples: ['status of the container {container} of {app}'],
       nouns: [STATE_WORDS],
+      coversNegation: true,
       also: ABOUT_STATE,
       slots: { app, container },
       input: ({ app }) => ({ name: app }),
@@ -103,16 +107,17 @@ export const vocabulary: Vocabulary = {
       examples: ['logs of the container {container} of {app}'],
       nouns: [LOG_WORDS],
       also: ABOUT_LOGS,
-      slots: { app, container, lines: { type: 'number' } },
+      slots: { app, container, lines: { type: 'number' }, trouble: LOG_TROUBLE },
       input: ({ app, container, lines }) => ({ name: app, container, lines }),
-      answer: (all, { container }) => {
+      answer: (all, { container, trouble }) => {
         const lines = all.filter(({ isError }) => !isError);
         const last = lines.at(-1);
         const unread = unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node));
-        return {
+        const answer = {
           text: (last === undefined ? `${container} has printed nothing.` : `${container} last printed: ${last.text}`) + unread,
           rows: lines.map(({ at, text }) => ({ time: momentWords(at), text })),
         };
+        return withLead(answer, troubleIn(lines, trouble));
       },
     }),
     frame({

@@ -1,5 +1,5 @@
 /** Sentences about backups of the object store. */
-import { isWithin, momentWords, withLead } from '#agent/platform/answers.ts';
+import { isWithin, listOf, momentWords, withLead } from '#agent/platform/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import {
   ABOUT_STATE,
@@ -39,17 +39,22 @@ async function workflowSentences(api: ApiCaller): Promise<readonly string[]> {
   );
 }
 
-async function overview(backups: readonly Destination[], { api }: AnswerContext): Promise<Answer> {
-  const sentences = backups.map(({ host, path, schedule, lastGood, lastFailure }) => {
-    const good = lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)}`;
-    const failure = lastFailure === null ? '' : `; its last run failed: ${lastFailure.cause}`;
+async function overview(backups: readonly Destination[], { api, now }: AnswerContext): Promise<Answer> {
+  const failedFirst = backups.toSorted((a, b) => Number(a.lastFailure === null) - Number(b.lastFailure === null));
+  const sentences = failedFirst.map(({ host, path, schedule, lastGood, lastFailure }) => {
+    const good = lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)} (${formatBytes(lastGood.bytes)})`;
+    const faults = [
+      ...(lastFailure === null ? [] : [`failed on ${momentWords(lastFailure.at)} (${lastFailure.cause})`]),
+      ...(schedule !== null && now - Math.max(lastGood?.at ?? 0, schedule.since) > 2 * schedule.everyMs ? ['is overdue'] : []),
+      ...(lastGood !== null && (lastGood.wasEmptied || lastGood.lostGenerations + lastGood.lostVersions > 0) ? ['has lost older data'] : []),
+    ];
     const timing =
       schedule === null
         ? 'It has no schedule'
         : schedule.ended === null
           ? `It runs every ${formatDuration(schedule.everyMs)}`
           : `Its schedule has ended: ${schedule.ended}`;
-    return `The backup in ${path} on ${host} ${good}${failure}. ${timing}.`;
+    return `The store's backup in ${path} on ${host} ${listOf([...faults, good])}. ${timing}.`;
   });
   return {
     text: [
@@ -114,6 +119,7 @@ export const vocabulary: Vocabulary = {
         `backup, back-up, backed up, last backup, latest backup, newest backup, recent backup, successful backup, good backup, working backup, valid backup, usable backup, have backup, store backup, any backup, backup of store, last back up,
           i back up, backup status, backup state, backup health, backup overdue, scheduled backup, backup up to date, backup recent, backup current`,
       ],
+      coversNegation: true,
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, ${CONTENTS}, old, ran, succeed, successful, successfully, finish, complete, done, up to date, fresh, stale, overdue, late, go, went, made, taken, next, due,
         scheduled, schedule, often, set up, configured, kept, saved, written, destination, location, big, size, large, history, usb, usb disk, offsite, generation, happen, being,
         will, were, right, work, run, running, go through, there, ok, recent enough, disk, drive, copy, exist, protected, photo, document, picture, weekly, daily, nightly,

@@ -1,6 +1,6 @@
 /** Sentences about language models. */
 import { counted, listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, type Answer, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { ABOUT_STATE, type Answer, frame, type NameType, STATE_WORDS, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { DAY } from '#core/time/time.ts';
 import type { StrikerList, UsageReport } from './contract.ts';
 
@@ -23,9 +23,11 @@ function modelsAnswer({ strikers, unreachable }: StrikerList, asked: { readonly 
     .flatMap(({ node, state, models }) => models.map(({ id }) => ({ model: id, node, state })))
     .filter(({ node, model }) => node === (asked.node ?? node) && model === (asked.model ?? model));
   const ready = rows.filter(({ state }) => state === 'ready').map(({ model, node }) => `${model} on ${node}`);
+  const others = rows.filter(({ state }) => state !== 'ready').map(({ model, node, state }) => `${model} on ${node} (${state})`);
+  const unready = others.length === 0 ? '' : ` Not ready: ${listOf(others)}.`;
   const none =
     asked.model === undefined ? `No language model is available${asked.node === undefined ? '' : ` on ${asked.node}`}.` : `${asked.model} is not ready.`;
-  return { text: (ready.length === 0 ? none : `Available language models: ${ready.join(', ')}.`) + unknownFor(unreachable), rows };
+  return { text: (ready.length === 0 ? none : `Available language models: ${ready.join(', ')}.`) + unready + unknownFor(unreachable), rows };
 }
 
 /** Fastest first. */
@@ -35,20 +37,31 @@ function specsAnswer({ strikers, unreachable }: StrikerList, { model }: { readon
     .filter(({ id }) => id === (model ?? id))
     .toSorted((a, b) => (b.tokensPerSecond ?? 0) - (a.tokensPerSecond ?? 0))
     .map(({ id, node, tokensPerSecond, contextTokens }) => ({ model: id, node, 'tokens/s': tokensPerSecond?.toFixed(1) ?? null, context: contextTokens }));
-  const sentences = rows.slice(0, 3).map((row) => {
+  const sentences = (rows.length > 3 ? [...rows.slice(0, 2), ...rows.slice(-1)] : rows).map((row) => {
     const speed = row['tokens/s'] === null ? 'has no measured speed' : `writes ${row['tokens/s']} tokens a second`;
     return `${row.model} on ${row.node} ${speed}, and has a context of ${counted(row.context, 'token')}.`;
   });
-  return { text: (sentences.join(' ') || 'No language model is available.') + unknownFor(unreachable), rows };
+  const scope = rows.length > 3 ? `The two fastest and the slowest of ${String(rows.length)}: ` : '';
+  return { text: scope + (sentences.join(' ') || 'No language model is available.') + unknownFor(unreachable), rows };
 }
 
-function sharesOf(rows: UsageReport['rows']): string {
-  const users = [...Map.groupBy(rows, ({ user }) => user)]
-    .map(([user, own]) => ({ user, tokens: own.reduce((sum, row) => sum + row.promptTokens + row.completionTokens, 0) }))
-    .toSorted((a, b) => b.tokens - a.tokens);
+function usageAnswer(
+  { rows, unreachable }: UsageReport,
+  asked: { readonly range: TimeRange | undefined; readonly most: readonly string[] | undefined },
+): Answer {
+  const tokensOf = (some: UsageReport['rows']): number => some.reduce((sum, row) => sum + row.promptTokens + row.completionTokens, 0);
+  const sharesBy = (key: 'user' | 'node'): string => {
+    const groups = [...Map.groupBy(rows, (row) => row[key])].toSorted(([, a], [, b]) => tokensOf(b) - tokensOf(a));
+    return `Tokens by ${key}: ${listOf(groups.map(([name, own]) => `${name} ${String(tokensOf(own))}`))}.`;
+  };
+  const requests = rows.reduce((sum, row) => sum + row.requests, 0);
   const joules = rows.reduce((sum, row) => sum + row.joules, 0);
+  const period = asked.range === undefined ? 'in the last 30 days' : `counted in whole days from about ${momentWords(asked.range.from)} until now`;
+  const total = `${counted(tokensOf(rows), 'token')} in ${counted(requests, 'request')}, ${period}.`;
+  const shares = `${sharesBy('user')} ${sharesBy('node')} Use by model is not recorded.`;
   const energy = joules === 0 ? 'Their energy is unknown.' : `Strikers with a known power used ${(joules / 3_600).toFixed(1)} Wh.`;
-  return rows.length === 0 ? '' : ` By user: ${listOf(users.map(({ user, tokens }) => `${user} ${String(tokens)}`))}. ${energy}`;
+  const sentences = asked.most === undefined ? [total, shares, energy] : [shares, total, energy];
+  return { text: (rows.length === 0 ? total : sentences.join(' ')) + unknownFor(unreachable), rows };
 }
 
 export const vocabulary: Vocabulary = {
@@ -59,6 +72,7 @@ export const vocabulary: Vocabulary = {
       commands: ['forge list'],
       examples: ['(list|show [me]) [the] language models [on {node}]', '(what|which) [language] models (are available|do i have)'],
       nouns: [`${MODELS}, ai, inference server, chatgpt, gpt, artificial intelligence, ai assistant`],
+      coversNegation: true,
       also: `${ABOUT_STATE}, loaded, installed, use, i use, serve, served, serving, local, locally, ai, ask, server, hosted, downloaded, offer, chat, talk, large, backend, endpoint, set up,
         run, we use, we ask, chat with, talk to, answer, question, possible, gpu, pulled, supported, support`,
       slots: { node: { type: 'node' } },
@@ -93,6 +107,7 @@ export const vocabulary: Vocabulary = {
       commands: ['forge list'],
       examples: ['where is the model {model} running'],
       nouns: [`${STATE_WORDS}, where, loaded, installed, serve, host, which node, which machine, which pi, we have, i have, i use, i chat, i talk, we use`],
+      coversNegation: true,
       also: ABOUT_STATE,
       slots: { model: { type: MODEL, isRequired: true } },
       input: () => ({}),
@@ -126,21 +141,12 @@ export const vocabulary: Vocabulary = {
         `token, ${MODELS}, ai`,
         'token, usage, used, using, spent, consumed, consumption, energy, electricity, much power, power usage, power use, requests, prompts, queries, stats, statistics',
       ],
-      also: `use, most, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily, far, cost, eat, eaten, who, person, people, been,
-        asked, biggest, top, amount, daily`,
+      also: `use, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily, far, cost, eat, eaten, who, person, people, been,
+        asked, amount, daily`,
       precedes: true,
-      slots: { range: { type: 'range' } },
+      slots: { range: { type: 'range' }, most: { type: { choices: { most: 'most, biggest, top' } } } },
       input: ({ range }, now) => (range === undefined ? {} : { days: Math.min(400, Math.max(1, Math.ceil((now - range.from) / DAY))) }),
-      answer: ({ rows, unreachable }, { range }) => ({
-        text: `${counted(
-          rows.reduce((sum, row) => sum + row.promptTokens + row.completionTokens, 0),
-          'token',
-        )} in ${counted(
-          rows.reduce((sum, row) => sum + row.requests, 0),
-          'request',
-        )}, ${range === undefined ? 'in the last 30 days' : `counted in whole days from about ${momentWords(range.from)} until now`}.${sharesOf(rows)}${unknownFor(unreachable)}`,
-        rows,
-      }),
+      answer: usageAnswer,
     }),
     frame({
       method: 'forge.ask',

@@ -1,5 +1,5 @@
 /** Sentences about container images. */
-import { listing } from '#agent/platform/answers.ts';
+import { listing, listOf } from '#agent/platform/answers.ts';
 import { commandFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
@@ -13,16 +13,20 @@ export const vocabulary: Vocabulary = {
       commands: ['image list'],
       examples: ['(list|show [me]) the [container] images'],
       nouns: ['image'],
-      also: `container, docker, podman, stored, pulled, cached, available, use, used, using, unused, size, big, space, take up, downloaded, local, oci, not, disk, room, old,
+      also: `container, docker, podman, stored, pulled, cached, available, use, used, using, size, big, space, take up, downloaded, local, oci, disk, room,
         taking up, ready, present`,
+      slots: { unused: { type: { choices: { unused: 'unused, dangling, not used, not in use, not being used, no longer used' } } } },
       input: () => ({}),
-      answer: (images) => ({
-        text: listing(
-          'image',
-          images.map(({ name }) => name),
-        ),
-        rows: images.map(({ name, bytes, usedBy }) => ({ image: name, size: formatBytes(bytes), 'used by': usedBy.join(', ') })),
-      }),
+      answer: (all, { unused }) => {
+        const idle = all.filter(({ usedBy }) => usedBy.length === 0);
+        const images = (unused === undefined ? all : idle).toSorted((a, b) => b.bytes - a.bytes);
+        const sizes = images.map(({ name, bytes }) => `${name} (${formatBytes(bytes)})`);
+        const note = idle.length === 0 ? '' : ` Unused: ${listOf(idle.map(({ name }) => name))}.`;
+        return {
+          text: unused === undefined ? listing('image', sizes) + note : listing('unused image', sizes),
+          rows: images.map(({ name, bytes, usedBy }) => ({ image: name, size: formatBytes(bytes), 'used by': usedBy.join(', ') })),
+        };
+      },
     }),
     commandFrame({
       method: 'images.pull',

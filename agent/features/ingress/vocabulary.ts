@@ -46,6 +46,7 @@ export const vocabulary: Vocabulary = {
           reverse proxy, =routes, endpoint, which names, what names, list names, show names, name list, =websites, =web sites, =web pages, dns, local addresses, friendly names,
         names not resolving, names resolving, names working, host names for services, shared ip, cluster ip, shared address, hostnames in use, hostnames are in use`,
       ],
+      coversNegation: true,
       also: ABOUT_NAMES,
       input: () => ({}),
       answer: overview,
@@ -67,6 +68,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `${STATE_WORDS}, point, resolve, behind, answer, serve, lead, go, who, which, where, what, reach, loading, open, load, find, not, about, hold, owns, has, https, tls, ssl`,
       ],
+      coversNegation: true,
       also: `${ABOUT_NAMES}, ip, open, browser, phone, work, can not, connect, access, secure`,
       slots: { host },
       input: () => ({}),

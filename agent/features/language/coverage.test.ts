@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
+import { phrases } from '#agent/features/queries/declarations/question.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { commandsOf } from './nearest.ts';
 import { loadVocabularies } from './planner.ts';
@@ -39,4 +40,17 @@ test('a frame names real commands, and has verbs exactly if its method changes s
   expect(frames.flatMap(({ frame }) => frame.commands.filter((command) => !commands.includes(command)))).toEqual([]);
   const calls = frames.filter(({ frame }) => frame.command === undefined);
   expect(calls.filter(({ frame, verbs }) => (methods[frame.method].risk === 'read') === verbs.size > 0).map(({ frame }) => frame.method)).toEqual([]);
+});
+
+test('no frame skips a negation, and no question a comparative', () => {
+  const negation = /^(not|no|never|none|nothing|nobody|neither|nor|without|except)$/;
+  const comparative = /^(more|most|less|least|better|best|worse|worst|top|(few|high|low|bigg|larg|small|long|short|fast|slow)er|\w{3,}est)$/;
+  // Answers begin with the latest record, and "request" is no superlative.
+  const allowed = /^(latest|newest|request)$/;
+  const skipped = frames.flatMap(({ frame, verbs }) =>
+    phrases(frame.also ?? '')
+      .filter((word) => negation.test(word) || (verbs.size === 0 && comparative.test(word) && !allowed.test(word)))
+      .map((word) => `${frame.examples[0]}: ${word}`),
+  );
+  expect(skipped).toEqual([]);
 });

@@ -72,6 +72,7 @@ interface Search extends FillOptions, Candidate {
 
 const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2, unlisted: 1 } as const;
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
+const UNLISTED = /^(published|exposed|installed|scheduled|defined|saved|pulled|downloaded)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
 const ASKS_WHETHER = /^(me|us|see|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
 const nounIndexes = new WeakMap<readonly CompiledFrame[], ReadonlyMap<string, readonly (readonly [string, ReadonlySet<string>])[]>>();
@@ -193,7 +194,7 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
     if (bits !== 0) moves.push({ next, score: nounScore, bits });
     // In "cancel the queued jobs", "queued" is not the noun "queue".
     const isParticiple = verbs.size > 0 && /[^e]ed$/.test(gram.text);
-    const isOwn = also.has(key) || (!isParticiple && slots.some((slot) => isNameType(slot.type) && slot.words.has(key)));
+    const isOwn = also.has(key) || also.has(gram.exact) || (!isParticiple && slots.some((slot) => isNameType(slot.type) && slot.words.has(key)));
     const isFree = bits === 0 && !isOwn && !FILLER_KEYS.question.has(key);
     for (const slot of slots) {
       const found = isChange && !isNameType(slot.type) ? undefined : valueAt(slot, gram, at, isFree && !isChange, said, search);
@@ -222,10 +223,12 @@ function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): 
   return text === 'will';
 }
 
-/** A yes-or-no answer covers "is web not running?", but no answer covers "apps not on nas". */
+/** A yes-or-no answer covers "is web not running?", but no answer covers "apps not on nas", and no list what is "not installed". */
 function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
   const after = grams[next]?.[0]?.text ?? '';
-  return /^(not|no|without)$/.test(text) && (lexicon.isName(after) || /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after));
+  return (
+    /^(not|no|without)$/.test(text) && (lexicon.isName(after) || UNLISTED.test(after) || /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after))
+  );
 }
 
 /** A phrase counts for more than a name and a noun, so "the last backup" is not the workflow "backup". */

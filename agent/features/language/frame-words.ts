@@ -37,6 +37,7 @@ const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with
         inform, lookup, obtain, explain, present, at this moment, at this time, right this minute, as of now, in general, by now, possibly, basically, anyway, at home, in house,
         at least one, ours, mine, setup, existing, there exist, want to know, like to know, love, wish, hoping, need to know, double check, peek, glance, somewhere, someplace,
         whichever, whatever, what machine, what node`;
+const NEGATIONS = 'not, no, no longer, without';
 const ORDER_FILLERS = 'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap';
 
 export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
@@ -85,7 +86,8 @@ export function compileFrame(frame: AnyFrame, topic: string): CompiledFrame {
     const words = Object.entries(lists).flatMap(([value, list]) => [...keysOf(list)].map((key) => [key, value] as const));
     return { ...slot, name, markers: keysOf(slot.after), words: new Map(words) };
   });
-  return { frame, topic, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also: keysOf(frame.also) };
+  const also = keysOf(`${frame.also ?? ''}, ${frame.coversNegation === true ? NEGATIONS : ''}`);
+  return { frame, topic, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also };
 }
 
 /** Every word of a frame as it was declared, for the spelling corrector. */

@@ -7,12 +7,14 @@ import { caveatsOf } from '#agent/features/logs/period.ts';
 import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
 import { pastAnswer } from '#agent/features/services/past-answer.ts';
 import { errors as workflowErrors } from '#agent/features/workflows/errors.ts';
+import { troubleIn } from '#agent/platform/answers.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { blindSentences, verdictOf } from '#test/kit/blind-sentences.ts';
 import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpus, corpusLexicon } from '#test/kit/sentences.ts';
 import { parseCommandLine } from './do-command-line.ts';
+import { readFailures } from './failures.ts';
 import { faultOf, interpret } from './planner.ts';
 import { readSentence } from './read-sentence.ts';
 import { changesSomething, planId } from './reading.ts';
@@ -141,6 +143,54 @@ describe('an answer', () => {
     expect(await answerTo('how long are old versions kept in docs', outputs)).toMatch(/^This is not limited to "docs"/);
   });
 
+  const alert = (summary, severity) => ({ summary, severity, nodes: [], state: 'firing', acknowledgedBy: null, endedAt: null });
+  const backup = { host: 'nas', path: '/b', schedule: { everyMs: 1_000, since: 0, ended: null }, lastGood: null, lastFailure: { at: NOW, cause: 'full' } };
+  const sources = {
+    'status.features': ['backups', 'pools', 'workflows'],
+    'alerts.list': { alerts: [alert('Disk full', 'warning')] },
+    'images.list': [
+      { name: 'a', bytes: 1, usedBy: ['web'] },
+      { name: 'b', bytes: 1, usedBy: [] },
+    ],
+    invitations: [{ standing: 'expired', expiresAt: NOW }],
+    'workflows.list': { workflows: [{ name: 'sync', nextAt: NOW }], runs: [{ workflow: 'sync', state: 'failed', startedAt: NOW, endedAt: NOW }] },
+    schedules: [],
+    'backups.list': [backup],
+    'pools.status': { pools: [{ name: 'thumbs', jobs: { failed: 1, parked: 1 } }] },
+    'logs.search': { lines: [], truncated: false, unreachable: [] },
+    'config.get': { nodes: [{ node: 'nas', settings: [{ value: false }] }] },
+    status: {
+      nodes: [
+        { name: 'a', trust: { level: 1 } },
+        { name: 'b', trust: { level: 3 } },
+      ],
+    },
+    ask: [],
+  };
+
+  test.each([
+    ['any critical alerts', /^No critical alerts are firing\. Not listed: 1 other alert/],
+    ['any unacknowledged alerts', /^Disk full\.$/],
+    ['which images are not used', /^1 unused image: b /],
+    ['any open invitations', /^0 open invitations, of 1/],
+    ['which workflows are failing', /^Failed recently: sync/],
+    ['what is scheduled', /^1 schedule: the workflow sync on/],
+    ['are my backups ok', /^The store's backup in .b on nas failed on .*, is overdue and has never succeeded/],
+    ['which peer has the most trust', /^Trust levels, highest first: b 3/],
+    ['search the logs of nas for timeout', /^It is unknown what happened on nas, where the log is turned off/],
+  ])('to "%s" begins with what was asked', async (said, lead) => expect(await answerTo(said, sources)).toMatch(lead));
+
+  test('about failures reads each feature', async () => {
+    expect((await readFailures({ range: rangeOf('today', NOW) }, features, { call: async (method) => sources[method] })).toSorted()).toEqual([
+      'Failed pool jobs, from unknown times: 2 in thumbs.',
+      'The backup in /b on nas failed: full.',
+      'The workflow sync failed 1 time.',
+    ]);
+  });
+
+  test('about errors in a log finds them before the last line', () =>
+    expect(troubleIn([{ text: 'Error: no disk' }, { text: 'GET /' }], ['trouble'])).toMatch(/1 with an error.*no disk/));
+
   test('is given for a workflow that never ran', async () => {
     const outputs = { 'workflows.show': new Fault(workflowErrors['RN-WORKFLOW-002'], 'no run') };
     expect(await answerTo('did the backup workflow fail', outputs)).toBe('No run of backup is recorded.');
@@ -231,6 +281,17 @@ describe('an outage', () => {
     const start = { at: NOW + 110_000, node: 'nas', code: 'NODE_STARTED', level: 'info', text: 'started' };
     expect(ask({ lines: [start] }, 'a')).toMatch(/^The agent started without a recorded outage: nas on/);
     expect(ask({ lines: [...lines, start] }, 'a')).not.toContain('started');
+  });
+
+  test('comes after what was asked', () => {
+    const about = (focus) =>
+      timelineAnswer(
+        { lines: [], truncated: false, unreachable: [] },
+        { range: rangeOf('today', NOW), self: 'a', focus },
+        { earlier: [], members: [], problems: [] },
+      ).text;
+    expect(about(['changes'])).toMatch(/^No change is recorded today/);
+    expect(about(['failures'])).toMatch(/^No failure is recorded today/);
   });
 
   test('is not the only trouble', () => {

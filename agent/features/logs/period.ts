@@ -20,13 +20,24 @@ export async function readAround(
   { api, now }: AnswerContext,
 ): Promise<{ earlier: readonly Line[]; caveats: readonly string[] }> {
   const { from, to } = period.range;
-  const [before, after, settings] = await Promise.all([
+  const [before, after, unlogged] = await Promise.all([
     api.call('logs.timeline', { to: from - 1, limit: LIMITS.linesMax }),
     to === undefined ? undefined : api.call('logs.timeline', { from: to + 1, limit: LIMITS.linesMax }),
-    api.call('config.get', { key: 'logs.enabled' }),
+    unloggedNodes(api),
   ]);
-  const unlogged = settings.nodes.filter((one) => one.settings.some(({ value }) => value === false)).map(({ node }) => node);
   return { earlier: before.lines, caveats: caveatsOf({ before, within, after }, period, unlogged, now) };
+}
+
+export async function unloggedNodes(api: AnswerContext['api']): Promise<readonly string[]> {
+  const { nodes } = await api.call('config.get', { key: 'logs.enabled' });
+  return nodes.filter(({ settings }) => settings.some(({ value }) => value === false)).map(({ node }) => node);
+}
+
+/** The caveat for the nodes whose log is off. It comes first if the question is about one of them. */
+export function unloggedCaveats(unlogged: readonly string[], nodes: readonly string[] | undefined): readonly string[] {
+  const asked = unlogged.filter((node) => nodes?.includes(node) ?? true);
+  if (asked.length > 0) return [`${UNKNOWN} what happened on ${listOf(asked)}, where the log is turned off.`];
+  return unlogged.length === 0 ? [] : [`The log is turned off on ${listOf(unlogged)}, so events may be missing.`];
 }
 
 /** That nothing is known is the answer, and comes first. */
@@ -48,7 +59,7 @@ export function caveatsOf(
   // Nobody records an outage when all nodes lose power together, and their next start may follow the period.
   const next = after?.truncated === false ? after.lines : [];
   const start = next.find(({ code, at }) => code === 'NODE_STARTED' && at - (next[0]?.at ?? 0) < START_MS);
-  const caveats = unlogged.length === 0 ? [] : [`The log is turned off on ${listOf(unlogged)}, so events may be missing.`];
+  const caveats = [...unloggedCaveats(unlogged, nodes)];
   const kept = `${counted(LIMITS.keptMs / DAY, 'day')} are kept`;
   if (first === undefined) return [...caveats, `${UNKNOWN}: the log has no record from that time or before, and at most ${kept}.`];
   if (range.from < now - LIMITS.keptMs) caveats.push(`Only ${kept}, so the time before is unknown.`);

@@ -27,6 +27,8 @@ interface Asked {
   readonly range: TimeRange;
   readonly self: string;
   readonly isAboutOutages: boolean;
+  /** With `changes` these come first, and with `failures` they are left out. */
+  readonly focus?: readonly string[] | undefined;
 }
 
 /** What the events within the period do not show. */
@@ -73,7 +75,7 @@ export function episodeWords({ node, from, to, wasStopped }: Outage): string {
 
 export function timelineAnswer(
   { lines: all, truncated, unreachable }: { readonly lines: readonly Line[]; readonly truncated: boolean; readonly unreachable: readonly string[] },
-  { nodes, range, self, isAboutOutages }: Asked,
+  { nodes, range, self, isAboutOutages, focus = [] }: Asked,
   { earlier, members, problems, isOver = false, failures = [] }: Background,
 ): Answer {
   const isAsked = (node: string): boolean => nodes?.includes(node) ?? true;
@@ -107,16 +109,21 @@ export function timelineAnswer(
     ...failures,
     ...(present.length === 0 ? [] : [`There ${present.length === 1 ? 'is' : 'are'} ${counted(present.length, 'problem')} now: ${listOf(present, 2)}.`]),
   ];
+  if (focus.includes('failures') && trouble.length === 0 && !hasOutage) trouble.push(`No failure is recorded${scope}.`);
   const ofNodes = [
     ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline now.`]),
     ...(outages.length === 0 ? [] : [`${listOf(outages.toReversed().map(episodeWords), EPISODES_MAX)}.`]),
     ...(starts.length === 0 ? [] : [`The agent started without a recorded outage: ${listOf(starts.toReversed(), EPISODES_MAX)}.`]),
     ...(hasOutage ? [] : [`No outage${nodes === undefined && trouble.length > 0 ? ' of a node' : ''} is recorded${scope}.`]),
   ];
+  const ofChanges = changes.length === 0 ? [] : [`Latest changes: ${latest(changes)}.`];
   const sentences = [
+    ...(focus.includes('changes') ? [ofChanges[0] ?? `No change is recorded${scope}.`] : []),
     ...(outages.length + offline.length > 0 || (isAboutOutages && nodes !== undefined) ? [...ofNodes, ...trouble] : [...trouble, ...ofNodes]),
-    ...(changes.length === 0 ? [] : [`Latest changes: ${latest(changes)}.`]),
-    ...(warnings.length === 0 && lines.length > 0 && !isAboutOutages ? [`The log has ${counted(lines.length, 'event')}, and no other warning.`] : []),
+    ...(focus.length === 0 ? ofChanges : []),
+    ...(warnings.length === 0 && lines.length > 0 && !isAboutOutages && focus.length === 0
+      ? [`The log has ${counted(lines.length, 'event')}, and no other warning.`]
+      : []),
     ...(truncated ? [`Only the latest ${counted(all.length, 'event')} were read; \`robonet timeline\` shows earlier ones.`] : []),
   ];
   const shown = isAboutOutages ? lines.filter(({ code }) => /^(MEMBER|AGENT)_|NODE_STARTED|BLACKOUT/.test(code ?? '')) : lines;

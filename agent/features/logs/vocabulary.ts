@@ -7,10 +7,13 @@ import { formatLocal } from '#agent/cli/moment.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { Line } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
-import { readAround, withCaveats } from './period.ts';
+import { readAround, unloggedCaveats, unloggedNodes, withCaveats } from './period.ts';
 
 const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;
+const focus = {
+  type: { choices: { changes: 'what changed, what has changed, anything change, change', failures: 'fail, went wrong, gone wrong, go wrong' } },
+} as const;
 const LEVELS = {
   error: 'error, error level, failure, critical, fatal, severe, exception',
   warning: 'warning, warning level, problem, issue, complaint, complain',
@@ -24,6 +27,7 @@ const LINES = 'log, logged, logging, message, line, entry';
 interface Asked {
   readonly nodes: readonly string[] | undefined;
   readonly range: TimeRange;
+  readonly focus?: readonly string[] | undefined;
 }
 
 function timelineInput({ nodes, range }: Asked): InputOf<Api['logs.timeline']> {
@@ -60,6 +64,11 @@ function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]
   };
 }
 
+/** A node whose log is off has no lines either. */
+async function searchAnswer(found: Parameters<typeof linesAnswer>[0], what: string, nodes: Asked['nodes'], { api }: AnswerContext): Promise<Answer> {
+  return withCaveats(linesAnswer(found, what), unloggedCaveats(await unloggedNodes(api), nodes));
+}
+
 export const vocabulary: Vocabulary = {
   topic: 'history',
   frames: [
@@ -79,7 +88,7 @@ export const vocabulary: Vocabulary = {
         has been happening, chronology, highlights, catch up`,
       ],
       also: `${NOTABLE}, most recent, newest`,
-      slots: { nodes, range: day },
+      slots: { nodes, range: day, focus },
       input: timelineInput,
       answer: answerAbout('everything'),
     }),
@@ -103,7 +112,7 @@ export const vocabulary: Vocabulary = {
         abnormal`,
       ],
       also: `${NOTABLE}, go, run, thing, stay, service, app, job, ever`,
-      slots: { nodes, range: { type: 'range', isRequired: true } },
+      slots: { nodes, range: { type: 'range', isRequired: true }, focus },
       input: timelineInput,
       answer: answerAbout('everything'),
     }),
@@ -123,7 +132,7 @@ export const vocabulary: Vocabulary = {
         became unreachable, power outage, lost network, lose network, go away, went away, leave mesh, left mesh, last see, last heard, lose any nodes, lose node, lost node,
         lose any machines`,
       ],
-      also: `${LATEST_WORDS}, why, long, often, network, offline, online, up, pi, point, keep, history, wifi, longest, total, much, briefly, while, at some point, again,
+      also: `${LATEST_WORDS}, why, long, often, network, offline, online, up, pi, point, keep, history, wifi, much, briefly, while, at some point, again,
         many times, duration, start, end, pis, electricity`,
       slots: { nodes, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
@@ -199,7 +208,7 @@ export const vocabulary: Vocabulary = {
       also: 'recent, latest, last, tail, say',
       slots: { nodes, range: day },
       input: ({ nodes = [], range }) => ({ from: range.from, to: range.to, nodes }),
-      answer: (found, { range }) => linesAnswer(found, range.text),
+      answer: (found, { nodes, range }, context) => searchAnswer(found, range.text, nodes, context),
     }),
     frame({
       method: 'logs.search',
@@ -208,7 +217,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['undervoltage, under-voltage, under voltage, voltage, low voltage', `${LINES}, warning, error`],
       slots: { nodes, range: { type: 'range', isRequired: true } },
       input: ({ nodes = [], range }) => ({ from: range.from, to: range.to, nodes, text: 'voltage' }),
-      answer: (found, { range }) => linesAnswer(found, `about the voltage ${range.text}`),
+      answer: (found, { nodes, range }, context) => searchAnswer(found, `about the voltage ${range.text}`, nodes, context),
     }),
     frame({
       method: 'logs.search',
@@ -226,7 +235,7 @@ export const vocabulary: Vocabulary = {
         range: { type: 'range' },
       },
       input: ({ nodes = [], text, range }) => ({ from: range?.from, to: range?.to, nodes, text }),
-      answer: (found, { text, range }) => linesAnswer(found, `with "${text}"${rangeWords(range)}`),
+      answer: (found, { nodes, text, range }, context) => searchAnswer(found, `with "${text}"${rangeWords(range)}`, nodes, context),
     }),
   ],
 };

@@ -12,7 +12,8 @@ export const vocabulary: Vocabulary = {
       commands: ['trust'],
       examples: ['trust of {node}', 'is [the] {node} trusted'],
       nouns: ['trust, trustworthy, untrusted'],
-      also: 'score, level, rating, why, not, low, high, explain, fully, much, drop, lose, lost, reliable, high enough, can be, we, still, status',
+      coversNegation: true,
+      also: 'score, level, rating, why, low, high, explain, fully, much, drop, lose, lost, reliable, high enough, can be, we, still, status',
       slots: { node: { type: 'node', isRequired: true } },
       input: ({ node }) => ({ node }),
       answer: ({ peer: { name, trust } }) => ({
@@ -25,11 +26,15 @@ export const vocabulary: Vocabulary = {
       commands: ['trust'],
       examples: ['(list|show) the trust levels'],
       nouns: ['trust, untrusted'],
-      also: 'score, level, rating, not, low, lowest, least, most, peer, member, fully',
+      coversNegation: true,
+      also: 'score, level, rating, low, peer, member, fully',
+      slots: { first: { type: { choices: { lowest: 'lowest, least', highest: 'highest, most' } } } },
       input: () => ({}),
-      answer: ({ nodes }) => ({
-        text: `${listOf(nodes.map(({ name, self, trust }) => `${name}: ${self ? 'this node' : String(trust?.level ?? 'unknown')}`))}.`,
-      }),
+      answer: ({ nodes }, { first: [first = 'lowest'] = [] }) => {
+        const peers = nodes.filter(({ self }) => !self).toSorted((a, b) => (a.trust?.level ?? -1) - (b.trust?.level ?? -1));
+        const levels = (first === 'lowest' ? peers : peers.toReversed()).map(({ name, trust }) => `${name} ${String(trust?.level ?? 'unknown')}`);
+        return { text: levels.length === 0 ? 'This node has no peers.' : `Trust levels, ${first} first: ${listOf(levels)}.` };
+      },
     }),
     frame({
       method: 'invitations',
@@ -39,8 +44,8 @@ export const vocabulary: Vocabulary = {
       also: 'open, pending, active, valid, outstanding, unused, expired, left, issued',
       input: () => ({}),
       answer: (all) => ({
-        text: `${counted(all.length, 'invitation')}.`,
-        rows: all.map(({ tokenId, uses, expiresAt }) => ({ invitation: tokenId, uses, expires: momentWords(expiresAt) })),
+        text: `${counted(all.filter(({ standing }) => standing === 'open').length, 'open invitation')}, of ${String(all.length)} in all.`,
+        rows: all.map(({ tokenId, standing, uses, expiresAt }) => ({ invitation: tokenId, state: standing, uses, expires: momentWords(expiresAt) })),
       }),
     }),
     commandFrame({

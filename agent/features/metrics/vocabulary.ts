@@ -18,20 +18,24 @@ const MEASURES = {
   under_voltage: 'under-voltage, undervoltage, voltage',
 } satisfies Partial<Record<MetricName, string>>;
 const CHART = 'metrics, graph, chart, plot, trend, stats, statistics, over time, peak, historical, curve';
-const ALSO = `${CHART}, history, use, usage, used, using, high, highest, max, maximum, low, lowest, min, minimum, average, mean, spike, go, went, reach, run, ran, change, grow, grown, too, when, level, doing, draw, pi,
-  free, left, available, utilization, utilisation, consumption, consumed, most, least, worst, typical, climb, rise, rising, increase, grew, growth, creep, up, down, out, develop, evolve, vary, fast, been like,
-  getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok, ever, top, record, biggest, largest, much, lot, jump, drop, fall,
-        shrink, gone up, gone down, gotten, behave, like, higher, lower, worse, better, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
+const ALSO = `${CHART}, history, use, usage, used, using, high, low, average, mean, spike, go, went, reach, run, ran, change, grow, grown, too, when, level, doing, draw, pi,
+  free, left, available, utilization, utilisation, consumption, consumed, typical, climb, rise, rising, increase, grew, growth, creep, up, down, out, develop, evolve, vary, fast, been like,
+  getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok, ever, record, much, lot, jump, drop, fall,
+        shrink, gone up, gone down, gotten, behave, like, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
         run out, running out, nearly, almost, hard, work`;
 /** "Prometheus" alone may be a service. */
 const ENDPOINT = 'prometheus endpoint, prometheus exporter, prometheus export, prometheus metrics, metrics endpoint, scrape endpoint';
 const lastHour = { type: 'range', fallback: 'in the last hour' } as const;
+const extreme = {
+  type: { choices: { high: 'highest, max, maximum, most, worst, top, biggest, largest, higher', low: 'lowest, min, minimum, least, lower' } },
+} as const;
 const measures = { type: { choices: MEASURES } } as const;
 
 interface Asked {
   readonly nodes: readonly string[] | undefined;
   readonly measures: readonly string[] | undefined;
   readonly range: TimeRange;
+  readonly extreme: readonly string[] | undefined;
 }
 
 function inputOf({ nodes, range }: Asked, now: number): { node: string | undefined; sinceMs: number } {
@@ -40,7 +44,7 @@ function inputOf({ nodes, range }: Asked, now: number): { node: string | undefin
 
 /** Without a name, the question is about all nodes. */
 async function answerOf(first: History, asked: Asked, { api, members }: AnswerContext): Promise<Answer> {
-  const { nodes = members, measures = ['cpu', 'memory', 'disk', 'temperature'], range } = asked;
+  const { nodes = members, measures = ['cpu', 'memory', 'disk', 'temperature'], range, extreme } = asked;
   const { sinceMs } = inputOf(asked, (first.times.at(-1) ?? range.from) + first.stepMs);
   const load = async (node: string): Promise<History | undefined> => {
     try {
@@ -75,11 +79,18 @@ async function answerOf(first: History, asked: Asked, { api, members }: AnswerCo
       }));
     const [top] = rows;
     const missing = nodes.filter((node) => !known.some((one) => one.node === node));
-    const clauses = [
-      ...(top === undefined ? [] : [`peaked at ${top.peak} on ${top.node} (${top['peak at']}; average ${top.average}, lowest ${top.lowest})`]),
-      ...(missing.length === 0 ? [] : [`is unknown for ${listOf(missing)}`]),
-    ];
-    return { text: `${title} ${range.text} ${clauses.join(', and ')}.`, rows };
+    const [bottom] = known.map(({ node, values }) => ({ node, value: Math.min(...values) })).sort((a, b) => a.value - b.value);
+    const ends =
+      top === undefined || bottom === undefined
+        ? []
+        : [
+            `peaked at ${top.peak} on ${top.node} (${top['peak at']}; average ${top.average})`,
+            `was lowest at ${formatValue(metric, bottom.value)} on ${bottom.node}`,
+          ];
+    const course =
+      known.length === 1 ? known.map(({ values }) => `went from ${formatValue(metric, values[0] ?? 0)} to ${formatValue(metric, values.at(-1) ?? 0)}`) : [];
+    const clauses = [...(extreme?.[0] === 'low' ? ends.toReversed() : ends), ...course, ...(missing.length === 0 ? [] : [`is unknown for ${listOf(missing)}`])];
+    return { text: `${title} ${range.text} ${listOf(clauses)}.`, rows };
   });
   const isPartial = histories.some((history) => history?.gaps.some(({ from, to }) => from < (range.to ?? Infinity) && (to ?? Infinity) > range.from));
   const notes = [...(isPartial ? ['Part of that time has no samples.'] : []), ...(sinceMs >= 30 * DAY ? ['Only 30 days are kept.'] : [])];
@@ -98,7 +109,7 @@ export const vocabulary: Vocabulary = {
         'what was the {measures} (of|on) [the] {nodes} {range}',
       ],
       also: ALSO,
-      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: { type: 'range', isRequired: true } },
+      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: { type: 'range', isRequired: true }, extreme },
       input: inputOf,
       answer: answerOf,
     }),
@@ -108,7 +119,7 @@ export const vocabulary: Vocabulary = {
       examples: ['[{measures}] metrics [of {nodes}] {range}'],
       nouns: [`${CHART}, been getting, been growing, been rising, been climbing, been filling`],
       also: ALSO,
-      slots: { nodes: { type: 'nodes' }, measures, range: lastHour },
+      slots: { nodes: { type: 'nodes' }, measures, range: lastHour, extreme },
       input: inputOf,
       answer: answerOf,
     }),
@@ -118,7 +129,7 @@ export const vocabulary: Vocabulary = {
       examples: ['{measures} history [of {nodes}] {range}', '[show] [the] {measures} history (of|for) [the] {nodes}'],
       nouns: ['history'],
       also: ALSO,
-      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: lastHour },
+      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: lastHour, extreme },
       input: inputOf,
       answer: answerOf,
     }),

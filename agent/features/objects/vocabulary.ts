@@ -1,5 +1,5 @@
 /** Sentences about the object store. */
-import { counted, isWithin, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
+import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_STATE,
@@ -62,8 +62,12 @@ function listInput({ folder = '' }: { readonly folder: string | undefined }): { 
 
 function listAnswer({ objects, folders, next }: Listing): Answer {
   const names = [...folders, ...objects.map((object) => object.name)];
+  const [largest] = objects.length < 2 || next !== null ? [] : objects.toSorted((a, b) => b.size - a.size);
+  const notes =
+    (largest === undefined ? '' : ` The largest is ${largest.name} (${formatBytes(largest.size)}).`) +
+    (folders.length === 0 ? '' : ' What the folders hold is not counted.');
   return {
-    text: `${next === null ? '' : 'At least '}${counted(objects.length, 'object')}${objects.length === 0 ? '' : ` of ${formatBytes(objects.reduce((sum, { size }) => sum + size, 0))}`} and ${counted(folders.length, 'folder')}${names.length === 0 ? '' : `: ${listOf(names, 5)}`}.`,
+    text: `${next === null ? '' : 'At least '}${counted(objects.length, 'object')}${objects.length === 0 ? '' : ` of ${formatBytes(objects.reduce((sum, { size }) => sum + size, 0))}`} and ${counted(folders.length, 'folder')}${names.length === 0 ? '' : `: ${listOf(names, 5)}`}.${notes}`,
     rows: [
       ...folders.map((name) => ({ name, size: null, copies: null })),
       ...objects.map((object) => ({ name: object.name, size: formatBytes(object.size), copies: redundancy(object) })),
@@ -155,7 +159,8 @@ export const vocabulary: Vocabulary = {
         `${STATE_WORDS}, full, space, room, free, left, big, size, capacity, usage, used, using, how, how much, large, stats, statistics, filling up, running out, fit, df,
         du`,
       ],
-      also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage, per, node,
+      coversNegation: true,
+      also: `${ABOUT_STATE}, ${DATA}, take up, taken, disk, total, much more, many more, for more, any more, enough, remaining, low, out of, nearly, almost, storing, gb, gigabytes, hold, storage, per, node,
         each node, available, occupied, spare, keep, remain, consumed, percent, disks, utilization`,
       precedes: true,
       input: () => ({}),
@@ -170,7 +175,8 @@ export const vocabulary: Vocabulary = {
           corrupted, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
         fully replicated, at least 2 copies, 2 copies, 3 copies`,
       ],
-      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer, too few, finished, done, all, saved, stored, place, more than one, second,
+      coversNegation: true,
+      also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer than, too few, finished, done, all, saved, stored, place, more than one, second,
         extra, keep, was, were, risk, danger, properly`,
       input: () => ({}),
       answer: statusAnswer,
@@ -180,7 +186,8 @@ export const vocabulary: Vocabulary = {
       commands: ['store status'],
       examples: ['how much data is stored'],
       nouns: [DATA, `${STATE_WORDS}, how much, space, room, size, take up, how big, space left, room left`],
-      also: `${STORE}, ${ABOUT_STATE}, storing, total, use, using, saved, left, free, remaining, available, more, fit, disk`,
+      coversNegation: true,
+      also: `${STORE}, ${ABOUT_STATE}, storing, total, use, using, saved, left, free, remaining, available, much more, many more, for more, any more, fit, disk`,
       input: () => ({}),
       answer: statusAnswer,
     }),
@@ -261,10 +268,13 @@ export const vocabulary: Vocabulary = {
       commands: ['store conflicts'],
       examples: ['(list|show|are there any) [store] conflicts'],
       nouns: ['conflict'],
-      also: `${STORE}, ${DATA}, sync, version, storage, copy, write, unresolved, edit, was, were, conflicting, resolve, open, pending`,
+      also: `${STORE}, ${DATA}, sync, version, storage, copy, write, unresolved, edit, was, were, conflicting, open, pending`,
       input: () => ({}),
       answer: (copies) => ({
-        text: `${counted(copies.length, 'conflict')}.`,
+        text: listing(
+          'conflict',
+          copies.map(({ conflictOf, name }) => conflictOf ?? name),
+        ),
         rows: copies.map(({ name, conflictOf }) => ({ name: conflictOf, 'kept as': name })),
       }),
     }),
@@ -288,7 +298,7 @@ export const vocabulary: Vocabulary = {
       verbs: `restore, recover, undelete, un-delete, revert, roll back, rollback, bring back, get back, put back, go back, undo, give back, resurrect, rescue, unerase, return,
         undo delete, un-erase`,
       also: `${STORE}, previous, earlier, old, older, prior, last, version, revision, copy, its, deleted, delete, from, change, edit, deletion, overwrite, trash, me, one,
-        before, how it was, way it was, as it was, lost, original, i deleted, that i deleted, back, most recent, latest change`,
+        before, how it was, way it was, as it was, lost, i deleted, that i deleted, back, most recent, latest change`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: ({ from }) => ({ text: `Restored the previous version of ${from.name}.` }),

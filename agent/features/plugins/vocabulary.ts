@@ -1,5 +1,5 @@
 /** Sentences about plugins. Their queries reach sentences through `queries.installed`. */
-import { isWithin, listing, listOf, rangeWords } from '#agent/platform/answers.ts';
+import { isWithin, listing, listOf, rangeWords, troubleIn, withLead } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
@@ -8,6 +8,7 @@ import {
   commandFrame,
   EARLIER_WORDS,
   frame,
+  LOG_TROUBLE,
   LOG_WORDS,
   type NameType,
   optionWords,
@@ -45,8 +46,9 @@ export const vocabulary: Vocabulary = {
       commands: ['plugin list', 'plugin show'],
       examples: ['(list|show [me]) [the] plugins', '(what|which) plugins (are installed|do we have)', 'is the {name} plugin (running|working|okay)'],
       nouns: [PLUGIN.nouns],
+      coversNegation: true,
       also: `${ABOUT_STATE}, installed, enabled, disabled, loaded, version, suspended, paused, deployed, added, misbehaving, use, using, was, run,
-        turned on, switched on, activated, present, doing, old`,
+        turned on, switched on, activated, present, doing`,
       slots: { name: { type: PLUGIN }, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: overview,
@@ -56,7 +58,8 @@ export const vocabulary: Vocabulary = {
       commands: ['plugin show'],
       examples: ['status of the plugin {name} [on {node}]'],
       nouns: ['running, installed, enabled, crashed, working, status, version, suspended'],
-      also: 'not, why, properly',
+      coversNegation: true,
+      also: 'why, properly',
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: overview,
@@ -95,16 +98,17 @@ export const vocabulary: Vocabulary = {
       examples: ['logs of the plugin {name}'],
       nouns: [`${LOG_WORDS}, error`],
       also: ABOUT_LOGS,
-      slots: { name, range: { type: 'range' } },
+      slots: { name, range: { type: 'range' }, trouble: LOG_TROUBLE },
       input: ({ name }) => ({ name, on: [], lines: 50, follow: false }),
-      answer: (all, { name, range }) => {
+      answer: (all, { name, range, trouble }) => {
         const lines = all.filter(({ at }) => isWithin(at, range));
         const last = lines.at(-1);
         const none = range === undefined ? `${name} has logged nothing.` : `The latest log of ${name} has no line${rangeWords(range)}.`;
-        return {
+        const answer = {
           text: last === undefined ? none : `${name} last logged${rangeWords(range)}: ${last.text}`,
           rows: lines.map(({ node, text }) => ({ node, text })),
         };
+        return withLead(answer, troubleIn(lines, trouble));
       },
     }),
     frame({

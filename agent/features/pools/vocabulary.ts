@@ -20,7 +20,7 @@ const STATES = {
   waiting: 'waiting, pending, queued',
   running: 'running',
   succeeded: 'succeeded, finished, done, completed',
-  failed: 'failed',
+  failed: 'failed, failure, error, went wrong',
   parked: 'parked',
   cancelled: 'cancelled',
 };
@@ -40,7 +40,7 @@ function paceOf(unfinished: number, workers: PoolView['workers']): string {
 function statusOf({ pools }: { readonly pools: readonly PoolView[] }): Answer {
   const sentences = pools.map(
     ({ name, jobs, workers }) =>
-      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')}${jobs.waiting === 0 ? '' : ` (${String(jobs.waiting)} waiting)`} and ${String(jobs.failed + jobs.parked)} failed.${paceOf(jobs.waiting + jobs.running, workers)}`,
+      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')}${jobs.waiting === 0 ? '' : ` (${String(jobs.waiting)} waiting)`} and ${String(jobs.failed + jobs.parked)} failed.${jobs.succeeded === 0 ? '' : ` ${String(jobs.succeeded)} succeeded.`}${paceOf(jobs.waiting + jobs.running, workers)}`,
   );
   return {
     text: sentences.join(' ') || 'There are no pools.',
@@ -58,6 +58,7 @@ export const vocabulary: Vocabulary = {
       commands: ['pool status'],
       examples: ['(list|show [me]) [the] [worker] pools', 'how are the pools doing', 'how many jobs are (waiting|queued|left)'],
       nouns: ['pool, queue, queued, worker, job, backlog'],
+      coversNegation: true,
       also: `${JOBS}, ${ABOUT_STATE}, set up, defined`,
       input: () => ({}),
       answer: statusOf,
@@ -67,7 +68,8 @@ export const vocabulary: Vocabulary = {
       commands: ['pool status'],
       examples: ['status of the pool {pool}', 'how is the {pool} (pool|queue) [doing]', 'how many jobs are (left|waiting) in [the] {pool} [pool]'],
       nouns: [`${JOBS}, pool, queue, how, about`],
-      also: `${ABOUT_STATE}, getting, coming, when, take, longer, much, more, through, per second, handling, attached, connected`,
+      coversNegation: true,
+      also: `${ABOUT_STATE}, getting, coming, when, take, much longer, much, much more, many more, through, per second, handling, attached, connected`,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
       answer: statusOf,
@@ -78,14 +80,16 @@ export const vocabulary: Vocabulary = {
       commands: ['pool jobs'],
       examples: ['list the [{state}] jobs of the pool {pool}'],
       nouns: ['list, which, show, why, see, what', 'job, item, failure, result'],
-      also: 'error, went wrong, was, were, that, still, reason, cause, ones',
+      also: 'was, were, that, still, reason, cause, ones',
       slots: { pool, state: { type: { choices: STATES } } },
       input: ({ pool, state = [] }) => ({ pool, state: state.length === 1 ? JOB_STATES.find((one) => one === state[0]) : undefined }),
-      answer: (batches, { pool, state }) => {
+      answer: async (batches, { pool, state }, { api }) => {
+        // The status of a pool counts parked jobs as failed.
+        const parked = state?.join() === 'failed' ? ((await api.call('pools.status', { pool })).pools[0]?.jobs.parked ?? 0) : 0;
         const jobs = batches.flat().filter((job) => state?.includes(job.state) ?? true);
         const ids = jobs.length === 0 ? '' : `: ${listOf(jobs.map(({ id }) => id))}`;
         return {
-          text: `${pool} has ${counted(jobs.length, `${state === undefined ? '' : `${state.join(' or ')} `}job`)}${ids}.`,
+          text: `${pool} has ${counted(jobs.length, `${state === undefined ? '' : `${state.join(' or ')} `}job`)}${ids}${parked === 0 ? '' : `, and ${counted(parked, 'parked job')}`}.`,
           rows: jobs
             .slice(0, JOBS_SHOWN)
             .map((job) => ({ job: job.id, state: job.state, worker: job.worker ?? null, error: job.stderr?.trim().split('\n').at(-1) ?? null })),
@@ -119,7 +123,7 @@ export const vocabulary: Vocabulary = {
       commands: ['pool cancel'],
       examples: ['cancel all jobs in the pool {pool}'],
       verbs: CANCEL,
-      also: 'job, backlog, all, everything, remaining, unfinished, outstanding, rest, left, whole, entire, work, from, that is left, what is left',
+      also: '=jobs, every job, backlog, all, everything, remaining, unfinished, outstanding, rest, left, whole, entire, work, from, that is left, what is left',
       slots: { pool },
       input: ({ pool }) => ({ pool }),
       answer: ({ count }) => ({ text: `Cancelled ${counted(count, 'job')}.` }),
@@ -129,7 +133,7 @@ export const vocabulary: Vocabulary = {
       commands: ['pool cancel'],
       examples: ['cancel the {state} jobs in the pool {pool}'],
       verbs: CANCEL,
-      also: 'job, all, everything, from',
+      also: '=jobs, every job, all, everything, from',
       slots: { pool, state: { type: { choices: STATES }, isRequired: true } },
       restate: ({ pool, state }) => ({
         // A pool cancels all its unfinished jobs or those with given ids, but none by state.
@@ -146,7 +150,7 @@ export const vocabulary: Vocabulary = {
       commands: ['pool drain'],
       examples: ['drain the pool {pool} [on {node}]'],
       verbs: 'drain, wind down',
-      also: 'worker, all',
+      also: '=workers, every worker, worker on, all',
       slots: { pool, node: { type: 'node' } },
       input: ({ pool, node }) => ({ pool, worker: node }),
       answer: ({ workers }) => ({ text: `Draining ${counted(workers.length, 'worker')}.` }),
@@ -184,7 +188,7 @@ export const vocabulary: Vocabulary = {
       commands: ['worker stop'],
       examples: ['stop the workers of the pool {pool}'],
       verbs: 'stop, shut down, shutdown, turn off, kill, halt, remove, take down',
-      nouns: ['worker'],
+      nouns: ['=workers, every worker'],
       also: 'all',
       slots: { pool },
       command: ({ pool }) => ['worker', 'stop', pool],
@@ -202,8 +206,9 @@ export const vocabulary: Vocabulary = {
       command: ({ pool, input }) => ['pool', 'submit', pool, input],
     }),
   ],
-  failures: async (_, api) =>
-    (await api.call('pools.status', {})).pools
-      .filter(({ jobs }) => jobs.failed + jobs.parked > 0)
-      .map(({ name, jobs }) => `The pool ${name} has ${counted(jobs.failed + jobs.parked, 'failed job')}, from unknown times.`),
+  failures: async (_, api) => {
+    const { pools } = await api.call('pools.status', {});
+    const counts = pools.filter(({ jobs }) => jobs.failed + jobs.parked > 0).map(({ name, jobs }) => `${String(jobs.failed + jobs.parked)} in ${name}`);
+    return counts.length === 0 ? [] : [`Failed pool jobs, from unknown times: ${listOf(counts, 3)}.`];
+  },
 };

@@ -10,6 +10,7 @@ export const vocabulary: Vocabulary = {
       commands: ['store s3'],
       examples: ['status of the s3 endpoint'],
       nouns: ['s3, s3 endpoint'],
+      coversNegation: true,
       also: `${ABOUT_STATE}, api, gateway, server, enabled, turned on, listening, url, address, port, reach, connect, access, use, where, link, switched on, compatible`,
       input: () => ({}),
       answer: ({ enabled, urls, error }, _, { self }) => ({

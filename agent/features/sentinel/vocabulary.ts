@@ -10,7 +10,7 @@ const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly,
 function overview({ peers, mode }: OutputOf<Api['sentinel.status']>): Answer {
   const unusual = peers.filter(({ stage }) => stage !== 'normal');
   return {
-    text: `${unusual.length === 0 ? 'All peers behave normally' : unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}. Sentinel's mode is ${mode}.`,
+    text: `${unusual.length === 0 ? 'Sentinel restricts and suspects no peer' : unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}. Sentinel's mode is ${mode}.`,
     rows: unusual.map(({ name, stage, next }) => ({ node: name, stage, next })),
   };
 }
@@ -34,7 +34,7 @@ export const vocabulary: Vocabulary = {
       method: 'sentinel.status',
       commands: ['sentinel status'],
       examples: ['sentinel status', '(who is|is anything|is anyone|which nodes are|are any nodes) (quarantined|in quarantine|misbehaving)'],
-      nouns: [`${SUSPICION}, break in, broken in, broken into, breaking in, infected, virus, malware, attacker, untrustworthy, locked out, safe`],
+      nouns: [`${SUSPICION}, break in, broken in, broken into, breaking in, attacker, untrustworthy, locked out, safe`],
       also: `${ALSO}, enforcing, observing, was, were, us, network, anyone else, tried, trying, attempt, safe from, caught, possible, potential, flag, warning, held, list, ever`,
       input: () => ({}),
       answer: overview,

@@ -1,7 +1,7 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
 import { LOG_LIMITS } from '#agent/features/logs/limits.ts';
 import { readAround, withCaveats } from '#agent/features/logs/period.ts';
-import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
+import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, troubleIn, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
@@ -12,6 +12,7 @@ import {
   EARLIER_WORDS,
   frame,
   LATEST_WORDS,
+  LOG_TROUBLE,
   LOG_WORDS,
   type NameType,
   optionWords,
@@ -63,12 +64,14 @@ function overview(all: readonly ServiceView[], { node }: { readonly node?: strin
   const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
   const unwell = services.filter(({ state }) => state !== 'healthy');
   const healthy = services.filter(({ state }) => state === 'healthy').map((service) => service.name);
+  const restarted = services.filter(({ replicas }) => replicas.some(({ restarts }) => restarts > 0)).map((service) => service.name);
   return {
     text:
       (node === undefined ? '' : `On ${node}: `) +
       (unwell.length === 0
         ? `${listing('mesh service', healthy)}${healthy.length === 0 ? '' : ' All are healthy.'}`
-        : [...unwell.map(stateOf), listing('healthy service', healthy)].join(' ')),
+        : [...unwell.map(stateOf), listing('healthy service', healthy)].join(' ')) +
+      (restarted.length === 0 ? '' : ` Replicas of ${listOf(restarted)} have restarted.`),
     rows: services.map(({ name, state, replicas }) => ({ service: name, state, nodes: replicas.map(({ node }) => node).join(', ') })),
   };
 }
@@ -155,6 +158,7 @@ export const vocabulary: Vocabulary = {
         `mesh service, replica, deployment, deployed, deployed service, workload, hosting, rollout, running on cluster, running on mesh, running in cluster, crash looping,
         mesh run, cluster run, we host, i host, self-host`,
       ],
+      coversNegation: true,
       also: `${ABOUT_STATE}, service, missing`,
       precedes: true,
       input: () => ({}),
@@ -169,7 +173,8 @@ export const vocabulary: Vocabulary = {
         '(what|which) services are running',
       ],
       nouns: ['service'],
-      also: `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, running, working, broken, degraded, doing, not, hosting, set up,
+      coversNegation: true,
+      also: `status, state, health, healthy, unhealthy, ok, okay, fine, good, well, all right, alright, up, down, running, working, broken, degraded, doing, hosting, set up,
         configured, problem, issue, wrong, trouble, happy, online, offline, alive, active, stopped, responding, stuck, properly, placed, restarting, keep, crash loop, crash looping,
         run, located, placed, installed, deployed, live, available, hosted, behaving, stable`,
       precedes: SERVICE,
@@ -197,6 +202,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service history'],
       examples: ['status of the stopped service {name}'],
       nouns: [`${STATE_WORDS}, stopped, who stopped`],
+      coversNegation: true,
       also: `${ABOUT_STATE}, when`,
       coversPast: true,
       slots: { name: { type: STOPPED, isRequired: true } },
@@ -231,6 +237,7 @@ export const vocabulary: Vocabulary = {
           started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
         not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, slow, sluggish, flaky`,
       ],
+      coversNegation: true,
       also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
         will, loading, open, opening, work, connect, reach, access, anywhere, any more, currently on, image tag, tag, desired, wanted, page`,
       slots: { name, node: { type: 'node' } },
@@ -261,6 +268,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service list'],
       examples: ['status of {name} and {other}'],
       nouns: [`${STATE_WORDS}, how, where`],
+      coversNegation: true,
       also: ABOUT_STATE,
       slots: { name, other: name },
       input: () => ({}),
@@ -271,6 +279,7 @@ export const vocabulary: Vocabulary = {
       commands: ['timeline'],
       examples: ['did {name} fail {range}'],
       nouns: ['crash, fail, die, died, down, restarted, outage, problem, issue, trouble, stable, was, did, ok, okay, fine, up'],
+      coversNegation: true,
       also: `${ABOUT_STATE}, go, went, stay, time, often, when, point`,
       slots: { name, range: { type: 'range', isRequired: true } },
       input: timelineInput,
@@ -354,9 +363,9 @@ export const vocabulary: Vocabulary = {
       examples: ['logs of {name} [on {node}] [{range}]', '[show [me]] [the] ({name} (logs|output)|(logs|output) (of|for|from) [the] {name} [service])'],
       nouns: [`${LOG_WORDS}, error, warning, line, exception, complaining`],
       also: `${ABOUT_LOGS}, throwing, ${REPLICAS}`,
-      slots: { name, node: { type: 'node' }, lines: { type: 'number' }, range: { type: 'range' } },
+      slots: { name, node: { type: 'node' }, lines: { type: 'number' }, range: { type: 'range' }, trouble: LOG_TROUBLE },
       input: ({ name, node, lines }) => ({ name, node, lines }),
-      answer: (all, { name, range }) => {
+      answer: (all, { name, range, trouble }) => {
         const lines = all.filter(({ at, isError }) => !isError && isWithin(at, range));
         const last = lines.at(-1);
         const lead =
@@ -364,7 +373,7 @@ export const vocabulary: Vocabulary = {
             ? `Only the latest output of ${name} was read, and it has no line${rangeWords(range)}.`
             : `${name} last printed${rangeWords(range)}: ${last.text}`;
         const rows = lines.map(({ at, node, text }) => ({ time: momentWords(at), node, text }));
-        return { text: lead + unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node)), rows };
+        return withLead({ text: lead + unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node)), rows }, troubleIn(lines, trouble));
       },
     }),
     frame({
@@ -409,7 +418,7 @@ export const vocabulary: Vocabulary = {
       examples: ['restart the service {name}', 'restart [the] {name} [service|app]'],
       verbs: `restart, bounce, reboot, cycle, recycle, relaunch, reload, redeploy, kick, power-cycle, rolling restart, do rolling restart, force restart, re-start, restart again,
         kick over, power cycle`,
-      also: `${EVERYWHERE}, again, all, whole, entire, quick, rolling, ${REPLICAS}, once, once more, one more time, fresh, process`,
+      also: `${EVERYWHERE}, again, all, whole, entire, quick, rolling, =replicas, =copies, =instances, every replica, every instance, once, once more, one more time, fresh, process`,
       slots: { name },
       input: ({ name }) => ({ name }),
       answer: (_, { name }) => ({ text: `The replicas of ${name} restart one at a time.` }),
@@ -428,10 +437,21 @@ export const vocabulary: Vocabulary = {
       method: 'services.scale',
       commands: ['service update'],
       examples: ['run {replicas} replicas of {name}'],
-      verbs: `want, give, run, set, make, keep, change, use, bump, increase, reduce, raise, lower, decrease, drop, cut, take, bring, put, go, grow, shrink, scale up, scale down,
-        spin up, start, launch, deploy, have, limit, adjust`,
+      verbs: `want, give, run, set, make, keep, change, use, bring, put, go, spin up, start, launch, deploy, have, limit, adjust`,
       nouns: [`${REPLICAS}, nodes, machines`],
       also: 'with, up to, down to, back to, at, only, number of, count, run, running, have, total, =, exactly, single, in total, going, it',
+      slots: { name, replicas: count },
+      input: ({ name, replicas }) => ({ name, replicas }),
+      answer: scaled,
+    }),
+    // Without "to", the number after these verbs is a difference.
+    frame({
+      method: 'services.scale',
+      commands: ['service update'],
+      examples: ['scale {name} to {replicas} replicas'],
+      verbs: 'bump, increase, reduce, raise, lower, decrease, drop, cut, take, grow, shrink, scale up, scale down',
+      nouns: [`${REPLICAS}, nodes, machines`, 'to'],
+      also: 'up, down, back, only, number of, count, running, total, exactly, single, in total',
       slots: { name, replicas: count },
       input: ({ name, replicas }) => ({ name, replicas }),
       answer: scaled,

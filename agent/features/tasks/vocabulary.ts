@@ -1,5 +1,5 @@
 /** Sentences about tasks and draining. */
-import { isWithin } from '#agent/platform/answers.ts';
+import { isWithin, listOf } from '#agent/platform/answers.ts';
 import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 const node = { type: 'node', isRequired: true } as const;
@@ -24,6 +24,7 @@ export const vocabulary: Vocabulary = {
       commands: ['tasks'],
       examples: ['(list|show [me]) [the] [running] tasks [on {node}] [{range}]', '(what|which) tasks are running'],
       nouns: ['task'],
+      coversNegation: true,
       also: `${ABOUT_STATE}, recent, last, latest, ran, finished, done, completed, queued, waiting, pending, history, error, executing, run, executed, succeeded, cancelled,
         active, in progress, background, been`,
       slots: { node: { type: 'node' }, range: { type: 'range' } },
@@ -31,8 +32,9 @@ export const vocabulary: Vocabulary = {
       answer: (all, { node, range }) => {
         const tasks = all.filter((task) => (node ?? task.node.name) === task.node.name && isWithin(task.startedAt, range));
         const failed = tasks.filter(({ exitCode }) => exitCode !== null && exitCode !== 0).length;
+        const states = [...Map.groupBy(tasks, ({ state }) => state)].map(([state, own]) => `${String(own.length)} ${state}`);
         return {
-          text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running, and ${String(failed)} exited with an error.${range === undefined ? '' : ' Finished tasks are kept for at most a day.'}`,
+          text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running, and ${String(failed)} exited with an error.${states.length === 0 ? '' : ` By state: ${listOf(states)}.`}${range === undefined ? '' : ' Finished tasks are kept for at most a day.'}`,
           rows: tasks.map(({ id, command, node, state }) => ({ task: id, command: command.join(' '), node: node.name, state })),
         };
       },

@@ -1,5 +1,5 @@
 /** Sentences about volumes. */
-import { counted, isWithin, listing, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
 import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { VolumeView } from './contract.ts';
@@ -14,7 +14,7 @@ const volume = { type: VOLUME, isRequired: true } as const;
 const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
-        without, second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
+        second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
         at risk, lose, survive, belong, has, when, last, was`;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
@@ -28,7 +28,11 @@ function stateOf({ service, name, holder, state, copies, detail, pinned }: Volum
 }
 
 function overview(all: readonly VolumeView[], { node }: { readonly node?: string | undefined; readonly volume?: string | undefined }): Answer {
-  const volumes = all.filter(({ holder, copies }) => node === undefined || holder === node || copies.some((copy) => copy.node === node));
+  const standbys = ({ copies }: VolumeView): number => copies.filter(({ isOnline }) => isOnline).length;
+  // A long list is cut, so the volumes that need attention come first.
+  const volumes = all
+    .filter(({ holder, copies }) => node === undefined || holder === node || copies.some((copy) => copy.node === node))
+    .toSorted((a, b) => Number(a.detail === null) - Number(b.detail === null) || standbys(a) - standbys(b));
   return {
     text: volumes.length === 0 && node !== undefined ? `${node} has no volume.` : listing('volume', volumes.map(stateOf)),
     rows: volumes.map(({ service, name, holder, state, copies }) => ({
@@ -57,6 +61,7 @@ export const vocabulary: Vocabulary = {
       commands: ['volume list', 'volume show'],
       examples: ['(list|show [me]) the volumes [of {volume}] [on {node}]', 'are [all] (the|my) volumes (okay|healthy|replicated|in sync)'],
       nouns: ['volume, standby, replication lag, failover, replication'],
+      coversNegation: true,
       also: ABOUT_VOLUMES,
       precedes: true,
       slots: { volume: { type: VOLUME }, node: { type: 'node' } },
@@ -91,6 +96,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep files, store files, database stored, database kept, database live`,
       ],
+      coversNegation: true,
       also: ABOUT_VOLUMES,
       slots: { volume },
       input: ({ volume }) => ({ volume }),
@@ -101,15 +107,16 @@ export const vocabulary: Vocabulary = {
       commands: ['volume snapshots'],
       examples: ['snapshots of {volume} [{range}]'],
       nouns: ['snapshot, restore point, recovery point'],
-      also: `${LATEST_WORDS}, available, taken, made, kept, oldest, far back, go, i restore, old, newest, i go back, exist, history, saved, ready, often, restore from`,
-      slots: { volume, range: { type: 'range' } },
+      also: `${LATEST_WORDS}, available, taken, made, kept, far back, go, i restore, old, newest, i go back, exist, history, saved, ready, often, restore from`,
+      slots: { volume, range: { type: 'range' }, oldest: { type: { choices: { oldest: 'oldest, earliest' } } } },
       input: ({ volume }) => ({ volume }),
-      answer: (snapshots, { volume, range }) => {
+      answer: (snapshots, { volume, range, oldest }) => {
         const rows = snapshots
           .filter(({ at }) => isWithin(at, range))
           .toReversed()
           .map(({ id, at, nodes }) => ({ snapshot: id, time: momentWords(at), on: nodes.join(', ') }));
-        const span = rows.length === 0 ? '' : `; the latest is from ${rows[0]?.time ?? ''}, the oldest from ${rows.at(-1)?.time ?? ''}`;
+        const ends = [`the latest is from ${rows[0]?.time ?? ''}`, `the oldest is from ${rows.at(-1)?.time ?? ''}`];
+        const span = rows.length === 0 ? '' : `; ${listOf(oldest === undefined ? ends : ends.toReversed())}`;
         return { text: `${volume} has ${counted(rows.length, 'reachable snapshot')}${rangeWords(range)}${span}.`, rows };
       },
     }),

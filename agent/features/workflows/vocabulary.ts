@@ -1,5 +1,5 @@
 /** Sentences about workflows, schedules and what waits for approval. */
-import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, withLead } from '#agent/platform/answers.ts';
+import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, troubleIn, withLead } from '#agent/platform/answers.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -7,6 +7,7 @@ import {
   type AnyFrame,
   frame,
   LATEST_WORDS,
+  LOG_TROUBLE,
   LOG_WORDS,
   type NameType,
   STATE_WORDS,
@@ -30,7 +31,15 @@ const name = { type: WORKFLOW, isRequired: true } as const;
 const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled, worked out,
         turn out, end well, fired, errored`;
 
+const TOPICS = { failed: 'fail, failure, error, broken', succeeded: 'succeed, succeeded, successful', next: 'next, scheduled' };
 const NO_RUN = { code: 'RN-WORKFLOW-002', answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }) };
+
+function nextRuns(workflows: readonly { readonly name: string; readonly nextAt: number | null }[]): readonly string[] {
+  return workflows
+    .flatMap(({ name, nextAt }) => (nextAt === null || isScheduleName(name) ? [] : [{ name, nextAt }]))
+    .toSorted((a, b) => a.nextAt - b.nextAt)
+    .map(({ name, nextAt }) => `${name} on ${momentWords(nextAt)}`);
+}
 
 function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined): boolean {
   return isWithin(startedAt, range) || (startedAt < (range?.from ?? 0) && (endedAt ?? Infinity) >= (range?.from ?? 0));
@@ -68,19 +77,28 @@ export const vocabulary: Vocabulary = {
         'did any workflows fail [{range}]',
       ],
       nouns: ['workflow, pipeline, automation, automated job, automatic job, routine, workflow runs'],
+      coversNegation: true,
       also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress, available,
         installed, registered, i run, succeeded`,
-      slots: { range: { type: 'range' } },
+      slots: { range: { type: 'range' }, topic: { type: { choices: TOPICS } } },
       input: () => ({}),
-      answer: ({ workflows, runs: all }, { range }) => {
+      answer: ({ workflows, runs: all }, { range, topic = [] }) => {
         const runs = all.filter((run) => ranIn(run, range));
         const idle = workflows.map(({ name }) => name).filter((name) => !runs.some(({ workflow }) => workflow === name));
         const notes = [...(idle.length === 0 ? [] : [`No recorded run${rangeWords(range)}: ${listOf(idle)}.`]), ...droppedRuns(all, range)];
-        const failed = [...new Set(runs.filter(({ state }) => state === 'failed').map(({ workflow }) => workflow))];
-        const running = all.filter(({ state }) => state === 'running').length;
+        const namesOf = (some: readonly RunRecord[], state: RunRecord['state']): string =>
+          listOf([...new Set(some.filter((run) => run.state === state).map(({ workflow }) => workflow))]) || 'none';
+        const parts = {
+          failed: `Failed${rangeWords(range) || ' recently'}: ${namesOf(runs, 'failed')}.`,
+          succeeded: `Succeeded${rangeWords(range) || ' recently'}: ${namesOf(runs, 'succeeded')}.`,
+          next: `Next runs: ${listOf(nextRuns(workflows)) || 'none'}.`,
+        };
+        const asked = Object.entries(parts).flatMap(([key, text]) => (topic.includes(key) ? [text] : []));
         const saved = workflows.length === 0 ? '' : ` (${listOf(workflows.map(({ name }) => name))})`;
         return {
-          text: `Saved workflows: ${String(workflows.length)}${saved}. Running now: ${String(running)}. Failed${rangeWords(range) || ' recently'}: ${[`${listOf(failed) || 'none'}.`, ...notes].join(' ')}`,
+          text: [
+            ...new Set([...asked, `Saved workflows: ${String(workflows.length)}${saved}.`, `Running now: ${namesOf(all, 'running')}.`, parts.failed, ...notes]),
+          ].join(' '),
           rows: runs.slice(0, 20).map(({ id, workflow, state, startedAt }) => ({ run: id, workflow, state, started: momentWords(startedAt) })),
         };
       },
@@ -142,6 +160,7 @@ export const vocabulary: Vocabulary = {
         'is the {name} [workflow] [still] running',
       ],
       nouns: [`${OUTCOME}, workflow, when, how, step, last, latest`],
+      coversNegation: true,
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, through, far, along, nightly, error, long, take, took, stage, part, cause, reason, make, previous, executed, in progress, end,
         duration, started, begin, began, stop, stopped, manage, break, at which, exit code, happened with, attempt, execution, yet, made`,
       slots: { name, range: { type: 'range' } },
@@ -194,28 +213,28 @@ export const vocabulary: Vocabulary = {
       commands: ['workflow logs'],
       examples: ['logs of the workflow {name}'],
       nouns: [LOG_WORDS],
-      also: `${ABOUT_LOGS}, run, failed, step, previous`,
-      slots: { name },
+      also: `${ABOUT_LOGS}, run, failed, step`,
+      slots: { name, trouble: LOG_TROUBLE },
       coversPast: true,
       input: ({ name }) => ({ run: name }),
       ifFault: NO_RUN,
-      answer: (logs, { name }) => ({
-        text: `The latest run of ${name} ${logs.length === 0 ? 'printed nothing.' : `last printed: ${logs.at(-1)?.text.trim().split('\n').at(-1) ?? ''}`}`,
-        rows: logs
-          .flatMap(({ step, text }) =>
-            text
-              .trimEnd()
-              .split('\n')
-              .map((line) => ({ step, text: line })),
-          )
-          .slice(-100),
-      }),
+      answer: (logs, { name, trouble }) => {
+        const lines = logs.flatMap(({ step, text }) =>
+          text
+            .trimEnd()
+            .split('\n')
+            .map((line) => ({ step, text: line })),
+        );
+        const last = lines.at(-1);
+        const text = `The latest run of ${name} ${last === undefined ? 'printed nothing.' : `last printed: ${last.text}`}`;
+        return withLead({ text, rows: lines.slice(-100) }, troubleIn(lines, trouble));
+      },
     }),
     frame({
       method: 'workflows.run',
       commands: ['workflow run'],
       examples: ['run the workflow {name}', '(run|start) the {name} [workflow] [now]'],
-      verbs: `run, start, launch, trigger, execute, kick off, fire off, fire, begin, do, invoke, set off, kick, perform, initiate, activate, fire up, spin up, start up,
+      verbs: `run, start, launch, trigger, execute, kick off, fire off, fire, begin, do, invoke, set off, kick, perform, initiate, fire up, spin up, start up,
         get going, exec, play, workflow run, set going`,
       also: 'again, manually, manual, once, by hand, run, new, fresh, another, one more time, from scratch, extra, one, early, straight, ad hoc',
       slots: { name },
@@ -268,18 +287,24 @@ export const vocabulary: Vocabulary = {
       also: `job, task, check, thing, stuff, action, run, next, set up, active, tonight, today, tomorrow, later, when, happen, reboot, will, night, day, week, due, configured,
         defined, saved, entry, rule, sentence`,
       input: () => ({}),
-      answer: (schedules) => ({
-        text: listing(
-          'schedule',
-          schedules.map(({ sentence }) => `"${sentence}"`),
-        ),
-        rows: schedules.map(({ id, sentence, nextAt }) => ({ schedule: id.slice(0, 8), sentence, next: momentWords(nextAt) })),
-      }),
+      answer: async (schedules, _, { api }) => {
+        const { workflows } = await api.call('workflows.list', {});
+        const all = [
+          ...schedules.map(({ sentence, nextAt }) => `"${sentence}" on ${momentWords(nextAt)}`),
+          ...nextRuns(workflows).map((run) => `the workflow ${run}`),
+        ];
+        return {
+          text: `${listing('schedule', all)} Scheduled backups are not counted; \`robonet store backups\` lists them.`,
+          rows: schedules.map(({ id, sentence, nextAt }) => ({ schedule: id.slice(0, 8), sentence, next: momentWords(nextAt) })),
+        };
+      },
     }),
   ],
   failures: async ({ range }, api) => {
     const { runs } = await api.call('workflows.list', {});
     const failed = runs.filter((run) => run.state === 'failed' && ranIn(run, range));
-    return [...Map.groupBy(failed, ({ workflow }) => workflow)].map(([name, own]) => `The workflow ${name} failed ${counted(own.length, 'time')}.`);
+    const bound = droppedRuns(runs, range).length === 0 ? '' : 'at least ';
+    const counts = [...Map.groupBy(failed, ({ workflow }) => workflow)].map(([name, own]) => `${name} failed ${bound}${counted(own.length, 'time')}`);
+    return counts.length === 0 ? [] : [`The workflow ${listOf(counts, 3)}.`];
   },
 };
