@@ -103,6 +103,7 @@ test('the service of a frozen agent is killed before the standby starts', async 
   await runsOn(other(holder));
   await sh('! systemctl is-active robonet-service-db; systemctl kill --signal=CONT robonet', holder);
   await expectFailover(holder, start);
+  await eventually(`robonet events --limit 200 | grep 'service db was killed on ${holder}'`, holder);
 }, 400_000);
 
 test('a restore can be undone', async () => {

@@ -1,0 +1,138 @@
+/** A database server on the virtual LAN, which reads SQL from a TCP port, and a client that records each acknowledged commit. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Host } from '#test/lan/lab/host/host.ts';
+
+const [SQLITE_PORT, POSTGRES_PORT] = [7000, 7001];
+const COMMIT_EVERY_MS = 100;
+const RETRY_MS = 200;
+const RESPONSE_MS = 5_000;
+const CONNECT_MS = 300;
+
+export interface Engine {
+  readonly name: string;
+  readonly port: number;
+  /** What follows `robonet service run NAME`. */
+  readonly words: (volumeOptions: string) => readonly string[];
+  /** Prints `ok` for an intact database. */
+  readonly check: string;
+}
+
+export const SQLITE: Engine = {
+  name: 'SQLite',
+  port: SQLITE_PORT,
+  words: (options) => [
+    ...['--volume', `data${options}`, '--port', String(SQLITE_PORT), '--', 'busybox', 'nc', '-ll', '-p', String(SQLITE_PORT), '-e'],
+    ...['sqlite3', '-bail', '-cmd', '.timeout 5000', '-cmd', 'pragma synchronous=full', 'data/db'],
+  ],
+  check: 'pragma integrity_check;',
+};
+
+export const POSTGRES: Engine = {
+  name: 'PostgreSQL',
+  port: POSTGRES_PORT,
+  words: (options) => [
+    ...['--volume', `data:/var/lib/postgresql/data${options}`, '--port', `${POSTGRES_PORT}:${POSTGRES_PORT}`, '--image', 'localhost/postgres:17'],
+    ...['--env', 'POSTGRES_PASSWORD=bench', '--', 'sh', '-c', `nc -ll -p ${POSTGRES_PORT} -e psql -qAtX -v ON_ERROR_STOP=1 & exec postgres`],
+  ],
+  check: `create extension if not exists amcheck;
+    select 'ok' from bt_index_check('commits_pkey', true) where not exists (select from verify_heapam('commits'));`,
+};
+
+class Session {
+  readonly #socket: ReturnType<typeof connect>;
+  readonly #lines: AsyncIterator<string>;
+
+  private constructor(socket: ReturnType<typeof connect>) {
+    this.#socket = socket;
+    const lines = createInterface({ input: socket });
+    lines.on('error', () => undefined); // `query` throws
+    socket.on('close', () => lines.close());
+    this.#lines = lines[Symbol.asyncIterator]();
+  }
+
+  static async open({ port }: Engine, { address }: Host): Promise<Session> {
+    const socket = connect({ host: address, port, noDelay: true });
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).catch((error: unknown) => {
+      socket.destroy();
+      throw error;
+    });
+    return new Session(socket);
+  }
+
+  /** The server ends the session at the first error. */
+  async query(sql: string, timeoutMs = RESPONSE_MS): Promise<string[]> {
+    const timer = setTimeout(() => this.close(), timeoutMs);
+    this.#socket.write(`${sql}\nselect 'end';\n`);
+    try {
+      for (const rows: string[] = []; ;) {
+        const line = await this.#lines.next();
+        if (line.done === true) throw new Error('the database has closed the connection');
+        if (line.value === 'end') return rows;
+        rows.push(line.value);
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}
+
+export async function query(engine: Engine, host: Host, sql: string): Promise<string[]> {
+  const session = await Session.open(engine, host);
+  return session.query(sql, 600_000).finally(() => session.close());
+}
+
+/** Times are by the wall clock, which all hosts share. */
+export interface Commit {
+  readonly id: number;
+  readonly host: Host;
+  readonly sentAt: number;
+  readonly acknowledgedAt: number;
+}
+
+/** A text of that row, which can be found in the database's files. */
+export const noteOf = (id: number): string => `commit-${id}-of-the-benchmark`;
+
+let nextId = 1;
+
+/** Tries ten commits a second on every host, so that it would notice a second writer. */
+export class Client {
+  /** In the order of their acknowledgements. */
+  readonly commits: Commit[] = [];
+  #isStopped = false;
+  readonly #loops: readonly Promise<void>[];
+
+  constructor(engine: Engine, hosts: readonly Host[]) {
+    this.#loops = hosts.map((host) => this.#write(engine, host));
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#loops);
+  }
+
+  async #write(engine: Engine, host: Host): Promise<void> {
+    let session: Session | undefined;
+    while (!this.#isStopped) {
+      const pause = sleep(session === undefined ? RETRY_MS : COMMIT_EVERY_MS);
+      try {
+        session ??= await Session.open(engine, host);
+        const [id, sentAt] = [nextId++, Date.now()];
+        await session.query(`insert into commits values (${id}, '${noteOf(id)}');`);
+        this.commits.push({ id, host, sentAt, acknowledgedAt: Date.now() });
+      } catch {
+        // The database does not run there, or no longer.
+        session?.close();
+        session = undefined;
+      }
+      await pause;
+    }
+    session?.close();
+  }
+}
