@@ -14,7 +14,7 @@ import { readOutcomes } from './outcomes.ts';
 
 const FAULTS = 100;
 /** They run at the same time, because a fault is mostly waiting. */
-const MESHES = 3;
+const MESHES = 2;
 /** btrfs tells the disk about freed blocks two minutes later. */
 const SETTLING_SECONDS = 180;
 

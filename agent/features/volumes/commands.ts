@@ -90,7 +90,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'dismiss',
-    summary: 'stop reporting the changes that a failover lost; deletes nothing',
+    summary: 'stop reporting the changes that failovers lost; deletes nothing',
     arguments: [volume],
     options: [dryRunOption],
     examples: [['robonet volume dismiss db', 'after checking the data']],

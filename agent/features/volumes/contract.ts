@@ -4,7 +4,7 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { errors } from './errors.ts';
-import { serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
+import { loss, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
 const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
@@ -21,7 +21,8 @@ export const volumeView = z.object({
   detail: z.string().nullable(),
   pinned: z.string().nullable().describe('why the service cannot fail over'),
   copies: z.array(z.object({ node: z.string(), isOnline: z.boolean(), ageMs, snapshotAt: z.number().nullable() })).describe('the standbys'),
-  loss: z.object({ node: z.string(), since: z.number(), maxMs: z.number() }).nullable().describe('changes that the last failover lost'),
+  loss: loss.nullable().describe('changes that the last failover lost'),
+  earlierLosses: z.array(loss).describe('the same for earlier failovers that were not dismissed, oldest first'),
 });
 export type VolumeView = z.infer<typeof volumeView>;
 
@@ -141,7 +142,7 @@ export const contract = {
       output: z.object({ service: serviceName, volumes: z.array(volumeName), request: z.string().nullable() }),
     },
     'volumes.dismiss': {
-      summary: 'Stop reporting the changes that a failover lost. Deletes nothing.',
+      summary: 'Stop reporting the changes that failovers lost. Deletes nothing.',
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ volume: reference, dryRun }),

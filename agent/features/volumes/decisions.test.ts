@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { chooseStandbys, chooseSuccessor } from './choices.ts';
-import { handedOver, takenOver } from './lease.ts';
+import { lossesOf } from './describe.ts';
+import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
 import { isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, surplusSnapshots } from './snapshots.ts';
 
@@ -75,4 +76,15 @@ test('only the holder changes a record, and only a standby takes it over, with t
     ['a', handedOver(set, 'c', '1-1-0')],
   ])
     expect(changeBy(node, set, after), JSON.stringify(after)).toBeUndefined();
+});
+
+test('a takeover keeps the losses that were not dismissed', () => {
+  const first = { node: 'c', since: 1, maxMs: 1 };
+  const second = { ...first, node: 'a', since: 2 };
+  const set = { id: '1', epoch: 2, holder: 'a', standbys: ['b'], waitMs: 0, isPaused: false, volumes: { data: 'replicated' }, loss: first };
+  const after = withLoss(takenOver(set, 'b', '2-1-0'), second);
+  expect(lossesOf(after)).toEqual([first, second]);
+  expect([changeBy('b', set, after), changeBy('b', set, { ...after, earlierLosses: [] })]).toEqual(['takeover', undefined]);
+  const many = Array.from({ length: 30 }, (_, since) => ({ ...first, since }));
+  expect(lossesOf(many.reduce(withLoss, set))).toEqual(many.slice(-10));
 });

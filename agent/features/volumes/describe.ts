@@ -2,6 +2,7 @@
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { VolumeView } from './contract.ts';
+import type { Loss, VolumeSet } from './records.ts';
 
 export const TAR_OPTIONS = ['--sparse', '--numeric-owner', '--acls', '--xattrs', '--xattrs-include=*'] as const;
 
@@ -17,6 +18,11 @@ export function describeState({ state, detail, pinned }: VolumeView): string {
   return detail === null ? (pinned === null ? state : `pinned: ${pinned}`) : `${state}: ${detail}`;
 }
 
-export function describeLoss({ node, since, maxMs }: NonNullable<VolumeView['loss']>): string {
+/** Oldest first. */
+export function lossesOf({ loss, earlierLosses = [] }: Pick<VolumeSet, 'earlierLosses' | 'loss'>): readonly Loss[] {
+  return loss === null ? [] : [...earlierLosses, loss];
+}
+
+export function describeLoss({ node, since, maxMs }: Loss): string {
   return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)}`;
 }

@@ -1,6 +1,6 @@
 /** When a node may write the volumes of a service. Pure; docs/internals/volumes.md gives the argument. Times are on the node's own clock. */
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import type { VolumeSet } from './records.ts';
+import type { Loss, VolumeSet } from './records.ts';
 
 export interface Versioned {
   readonly value: VolumeSet;
@@ -21,6 +21,11 @@ export function handedOver(set: VolumeSet, to: string, base: string | null): Vol
 /** The record after a standby has taken over without the holder's help. */
 export function takenOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
   return { ...handedOver(set, to, base), waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
+}
+
+/** An undismissed loss stays beside the new one, for as many takeovers as there are snapshots of unreplicated changes. */
+export function withLoss(set: VolumeSet, loss: Loss): VolumeSet {
+  return set.loss === null ? { ...set, loss } : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.labelledSnapshots) };
 }
 
 /** One node's state for one service, in memory. Only `isPinned` must survive the agent. */

@@ -1,6 +1,6 @@
 /** Volumes on the web page. */
 import type { Cell, Panel } from '#agent/platform/panel.ts';
-import { describeCopies, describeLoss, describeState } from './describe.ts';
+import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
 const TONES = { ready: 'good', moving: 'active', waiting: 'critical' } as const;
 
@@ -10,18 +10,18 @@ export const panels: readonly Panel[] = [
     title: 'Volumes',
     async load({ api }) {
       const rows = (await api.call('volumes.list', {})).map((volume) => {
-        const { service, name, holder, state, loss } = volume;
+        const { service, name, holder, state } = volume;
         const cells: Cell[] = [
           `${service}/${name}`,
           { text: holder, link: { panel: 'nodes', item: holder } },
           describeCopies(volume),
           { text: describeState(volume), tone: TONES[state] },
-          loss === null ? null : describeLoss(loss),
+          lossesOf(volume).map(describeLoss).join('; ') || null,
         ];
         return { cells };
       });
       const empty = 'No volumes yet. See `robonet volume --help`.';
-      return [{ kind: 'table', title: 'All volumes', columns: ['Volume', 'Holder', 'Copies', 'State', 'Last failover'], rows, empty }];
+      return [{ kind: 'table', title: 'All volumes', columns: ['Volume', 'Holder', 'Copies', 'State', 'Failovers'], rows, empty }];
     },
   },
 ];

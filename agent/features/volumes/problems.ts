@@ -4,12 +4,12 @@ import type { Holding } from '#agent/platform/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { describeLoss } from './describe.ts';
+import { describeLoss, lossesOf } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, memberOf, nameOf, type Parts } from './parts.ts';
-import { isEmpty, type VolumeSet } from './records.ts';
+import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 
 export class Problems {
@@ -26,7 +26,7 @@ export class Problems {
   list(): readonly Problem[] {
     const { entries } = this.#parts.sets.local.list('');
     const ofMesh = entries.flatMap(({ key, value }) =>
-      [...this.#lost(key, value), ...this.#waiting(key, value), ...this.#unprotected(key, value)].map((each): Problem => ({
+      [...lossesOf(value).map((loss) => this.#lost(key, loss)), ...this.#waiting(key, value), ...this.#unprotected(key, value)].map((each): Problem => ({
         subject: key,
         ...each,
         scope: 'mesh',
@@ -35,12 +35,11 @@ export class Problems {
     return [...ofMesh, ...this.#unavailable(), ...this.#lagging(), ...this.#space()];
   }
 
-  #lost(service: string, { loss, holder }: VolumeSet): readonly Problem[] {
-    if (loss === null) return [];
+  #lost(service: string, loss: Loss): Problem {
     const node = nameOf(this.#parts, loss.node);
-    const text = `service ${service} failed over to ${nameOf(this.#parts, holder)} and ${describeLoss({ ...loss, node })}`;
+    const text = `service ${service} failed over and ${describeLoss({ ...loss, node })}`;
     const next = `When ${node} is back, \`robonet volume snapshots ${service}\` lists them as unreplicated. Then run \`robonet volume dismiss ${service}\`.`;
-    return [{ code: 'VOLUME_CHANGES_LOST', severity: 'critical', subject: `${service} ${String(loss.since)}`, text, next }];
+    return { code: 'VOLUME_CHANGES_LOST', severity: 'critical', subject: `${service} ${String(loss.since)}`, text, next };
   }
 
   #waiting(service: string, record: VolumeSet): readonly Problem[] {

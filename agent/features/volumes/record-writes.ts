@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { refused } from './errors.ts';
-import { takenOver, type Versioned } from './lease.ts';
+import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts, reportOf } from './parts.ts';
 import { isEmpty, type VolumeSet } from './records.ts';
@@ -39,7 +39,7 @@ export function changeBy(node: string, before: VolumeSet | undefined, after: Vol
     return keepsVolumes && after.epoch >= before.epoch && [node, ...before.standbys].includes(after.holder) ? 'update' : undefined;
   }
   if (before === undefined || isEmpty(before)) return after.holder === node && isEmpty(after) ? 'creation' : undefined;
-  const isTakeover = after.loss !== null && isDeepStrictEqual(after, { ...takenOver(before, node, after.base), loss: after.loss });
+  const isTakeover = after.loss !== null && isDeepStrictEqual(after, withLoss(takenOver(before, node, after.base), after.loss));
   return isTakeover && before.standbys.includes(node) ? 'takeover' : undefined;
 }
 

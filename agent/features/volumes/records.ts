@@ -13,6 +13,10 @@ export const snapshotId = z.string().max(60).regex(SNAPSHOT_ID, { error: 'expect
 export const volumeKind = z.enum(['replicated', 'local']);
 export type VolumeKind = z.infer<typeof volumeKind>;
 
+/** The changes on `node` after the time `since`, which a takeover has lost. */
+export const loss = z.object({ node: z.string(), since: z.number(), maxMs: z.number() });
+export type Loss = z.infer<typeof loss>;
+
 export const volumeSet = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
   /** Grows with each new holder and each restore. */
@@ -32,8 +36,9 @@ export const volumeSet = z.object({
   isDegraded: z.boolean(),
   /** The volumes that exist. One that is listed here is never created again. */
   volumes: z.record(volumeName, volumeKind),
-  /** Of the last takeover, until it is dismissed: the changes on `node` after the time `since`. */
-  loss: z.object({ node: z.string(), since: z.number(), maxMs: z.number() }).nullable(),
+  /** Of the last takeover and of those before it, until they are dismissed. */
+  loss: loss.nullable(),
+  earlierLosses: z.array(loss).readonly().optional(),
 });
 export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 

@@ -139,7 +139,7 @@ export class Requests {
     for (;;) {
       const { service: key, record, revision } = await this.#current(volume);
       if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
-      const writes = [{ kind: 'put', key, value: { ...record, loss: null } }] as const;
+      const writes = [{ kind: 'put', key, value: { ...record, loss: null, earlierLosses: [] } }] as const;
       if ((await this.#parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes, dryRun })).succeeded) return { service: key };
     }
   }

@@ -4,7 +4,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
 import { refused } from './errors.ts';
-import { takenOver } from './lease.ts';
+import { takenOver, withLoss } from './lease.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, memberOf, nameOf, reportOf } from './parts.ts';
 import { newestOf, parseSnapshot } from './snapshots.ts';
@@ -114,7 +114,7 @@ export class Standby {
       const next = takenOver(value, self, newest.id);
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
-      await this.#set.swap(revision, { ...next, loss: { node: value.holder, since: wall - ageMs, maxMs } });
+      await this.#set.swap(revision, withLoss(next, { node: value.holder, since: wall - ageMs, maxMs }));
       parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'warning', text: `${name} takes over the volumes of ${service} from ${holder}` });
       return wall - ageMs;
     });

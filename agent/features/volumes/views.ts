@@ -4,7 +4,7 @@ import type { Inventory, SnapshotView, VolumeView } from './contract.ts';
 import { notFound } from './errors.ts';
 import { canMove } from './holder.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
-import { isEmpty, KEYS, removal, type VolumeSet, volumesOfKind } from './records.ts';
+import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, newestOf, parseSnapshot } from './snapshots.ts';
 
 export interface Found {
@@ -79,6 +79,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
   const holder = nameOf(parts, record.holder);
   const trouble = own === undefined ? `${holder} does not respond` : own.failure;
   const activity = record.waitMs > 0 ? "the former holder's lease is ending" : (own?.activity ?? null);
+  const named = (loss: Loss): Loss => ({ ...loss, node: nameOf(parts, loss.node) });
   return names.map((name) => ({
     service,
     name,
@@ -88,7 +89,8 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     detail: trouble ?? activity,
     pinned: canMove(record) && record.standbys.length > 0 ? null : whyPinned(parts, service, record),
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
-    loss: record.loss && { ...record.loss, node: nameOf(parts, record.loss.node) },
+    loss: record.loss && named(record.loss),
+    earlierLosses: record.earlierLosses?.map(named) ?? [],
   }));
 }
 

@@ -8,7 +8,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
-import { describeCopies, describeLoss, describeState } from './describe.ts';
+import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
 type Exit = Promise<number | undefined>;
 
@@ -29,7 +29,7 @@ export async function listVolumes(invocation: Invocation, context: VerbContext):
   const rows = volumes.map((each) => [`${each.service}/${each.name}`, each.holder, describeCopies(each), describeState(each)]);
   if (rows.length === 0) output.note('No volumes. Give a service one with `robonet service run NAME --volume data -- COMMAND`.');
   else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'STATE'], rows);
-  output.line(...new Set(volumes.flatMap(({ service, loss }) => (loss === null ? [] : [printable(`${service} ${describeLoss(loss)}`)]))));
+  output.line(...new Set(volumes.flatMap((each) => lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`)))));
   return undefined;
 }
 
@@ -43,7 +43,7 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
       ['state', describeState(each)],
       ['copies', describeCopies(each)],
     ];
-    if (each.loss !== null) pairs.push(['last failover', describeLoss(each.loss)]);
+    for (const loss of lossesOf(each)) pairs.push(['failover', describeLoss(loss)]);
     output.line(`${each.service}/${each.name}`, ...renderPairs(pairs, '  ').map((line) => printable(line)));
   }
   return undefined;
