@@ -16,6 +16,8 @@ export interface Engine {
   readonly port: number;
   /** What follows `robonet service run NAME`. */
   readonly words: (volumeOptions: string) => readonly string[];
+  /** Begins each session, and prints nothing. SQLite opens its files only then, so a health check's connection writes nothing. */
+  readonly prelude: string;
   /** Prints `ok` for an intact database. */
   readonly check: string;
 }
@@ -25,8 +27,9 @@ export const SQLITE: Engine = {
   port: SQLITE_PORT,
   words: (options) => [
     ...['--volume', `data${options}`, '--port', String(SQLITE_PORT), '--', 'busybox', 'nc', '-ll', '-p', String(SQLITE_PORT), '-e'],
-    ...['sqlite3', '-bail', '-cmd', '.timeout 5000', '-cmd', 'pragma synchronous=full', 'data/db'],
+    ...['sqlite3', '-bail', '-cmd', '.timeout 5000', 'data/db'],
   ],
+  prelude: 'pragma synchronous=full;',
   check: 'pragma integrity_check;',
 };
 
@@ -37,6 +40,7 @@ export const POSTGRES: Engine = {
     ...['--volume', `data:/var/lib/postgresql/data${options}`, '--port', `${POSTGRES_PORT}:${POSTGRES_PORT}`, '--image', 'localhost/postgres:17'],
     ...['--env', 'POSTGRES_PASSWORD=bench', '--', 'sh', '-c', `nc -ll -p ${POSTGRES_PORT} -e psql -qAtX -v ON_ERROR_STOP=1 & exec postgres`],
   ],
+  prelude: '',
   check: `create extension if not exists amcheck;
     select 'ok' from bt_index_check('commits_pkey', true) where not exists (select from verify_heapam('commits'));`,
 };
@@ -53,12 +57,13 @@ class Session {
     this.#lines = lines[Symbol.asyncIterator]();
   }
 
-  static async open({ port }: Engine, { address }: Host): Promise<Session> {
+  static async open({ port, prelude }: Engine, { address }: Host): Promise<Session> {
     const socket = connect({ host: address, port, noDelay: true });
     await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).catch((error: unknown) => {
       socket.destroy();
       throw error;
     });
+    socket.write(`${prelude}\n`);
     return new Session(socket);
   }
 

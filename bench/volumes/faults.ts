@@ -1,10 +1,11 @@
 /**
- * Inside the lab: `faults.ts FILE COUNT timed|mixed OFFSET`. SQLite and PostgreSQL run on one of three voters, and the other two are their
- * standbys. A node meets a fault and returns, until the file has that many outcomes.
+ * Inside the lab: `faults.ts FILE COUNT timed|mixed SERVICE…`, where a service is `pg` or `lite`. The databases run on one of three voters,
+ * and the other two are their standbys. A node meets a fault and returns, until the file has that many outcomes.
  */
 import { globSync } from 'node:fs';
+import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { VolumeView } from '#agent/features/volumes/contract.ts';
+import { lossesOf } from '#agent/features/volumes/describe.ts';
 import { VOLUME_LIMITS as LIMITS } from '#agent/features/volumes/limits.ts';
 import { POOL } from '#agent/features/volumes/pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -12,9 +13,10 @@ import { runCommand } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { Client, type Commit, type Engine, noteOf, POSTGRES, query, SQLITE } from './database.ts';
-import { type Effect, type Fault, VIOLATIONS } from './figures.ts';
+import type { Effect, Fault, Outcome } from './figures.ts';
 import { addOutcome, readOutcomes } from './outcomes.ts';
 import { say, Stage } from './stage.ts';
+import { runsOf, violationsOf } from './verdict.ts';
 
 const NODES = ['a', 'b', 'c'] as const;
 const KINDS = ['power cut', 'partition', 'frozen agent'] as const;
@@ -23,31 +25,34 @@ const KEPT_WITHIN_MS = 30_000;
 interface Database {
   readonly service: string;
   readonly engine: Engine;
-  /** What it held after the last fault. */
-  rows: ReadonlySet<number>;
+  /** The commits that it held after the last fault, and the times of the losses that were reported until then. */
+  held: readonly Commit[];
+  reported: readonly number[];
 }
 
-const [file = '', count, mode, offset] = process.argv.slice(2);
+const [file = '', count, mode, ...services] = process.argv.slice(2);
 
 await Stage.run(NODES, mode === 'timed' ? 'machine' : 'memory', async (stage) => {
-  const databases = Object.entries({ pg: POSTGRES, lite: SQLITE }).map(([service, engine]): Database => ({ service, engine, rows: new Set([0]) }));
+  const databases = services.map((service): Database => ({ service, engine: service === 'pg' ? POSTGRES : SQLITE, held: [], reported: [] }));
   for (const node of NODES.slice(1)) await stage.host('a').check(['robonet', 'voters', 'add', node]);
-  await stage.pushPostgres();
+  if (services.includes('pg')) await stage.pushPostgres();
   await stage.until('all nodes vote', async () => (await stage.api.call('status', {})).mesh?.voters === NODES.length);
   await Promise.all(databases.map(({ service, engine }) => stage.startDatabase(service, engine, NODES)));
+  const isOwn = ({ effects }: Outcome): boolean => effects[0]?.engine === databases[0]?.engine.name;
   let returnedAt = -Infinity;
-  for (let index = readOutcomes(file).length + Number(offset); readOutcomes(file).length < Number(count); index += 1) {
+  for (let index = readOutcomes(file).filter(isOwn).length; readOutcomes(file).length < Number(count); index += 1) {
     const fault = faultAt(index);
     try {
       const { holder, victim } = await gather(stage, databases, fault);
       if (!fault.isSoon) await sleep(Math.max(0, returnedAt + LIMITS.steadyMs - performance.now()));
       const effects = await suffer(stage, databases, holder, victim, fault);
       returnedAt = performance.now();
-      addOutcome(file, { ...fault, effects });
-      say(`${fault.isBrief ? 'brief ' : ''}${fault.kind} of ${fault.target} ${victim.name}: ${effects.map(describe).join('; ')}`);
+      addOutcome(file, { ...fault, load: loadavg()[0] ?? 0, effects });
+      const what = `${fault.isBrief ? 'brief ' : ''}${fault.kind} of ${fault.target} ${victim.name}`;
+      say(`${readOutcomes(file).length} of ${count}, ${what}: ${effects.map(describe).join('; ')}`);
       if (effects.some(({ violations }) => violations.length > 0)) say(await eventsOf(stage));
     } catch (error) {
-      addOutcome(file, { ...fault, effects: [], failure: messageOf(error) });
+      addOutcome(file, { ...fault, load: loadavg()[0] ?? 0, effects: [], failure: messageOf(error) });
       say(await eventsOf(stage));
       throw error;
     }
@@ -74,7 +79,7 @@ async function eventsOf({ lab }: Stage): Promise<string> {
 /** Brings the databases onto one node. */
 async function gather(stage: Stage, databases: readonly Database[], { target }: Fault): Promise<Record<'holder' | 'victim', Host>> {
   const leader = stage.host(await stage.until('there is a leader', async () => (await stage.api.call('status', {})).mesh?.leader ?? undefined));
-  const fitting = [await stage.holderOf('pg'), ...stage.lab.hosts];
+  const fitting = [await stage.holderOf(services[0] ?? ''), ...stage.lab.hosts];
   const holder = fitting.find((host) => target === 'holder' || (host === leader) === (target === 'leading holder')) ?? leader;
   const bring = async ({ service, engine }: Database): Promise<void> => {
     if ((await stage.holderOf(service)) === holder) return;
@@ -116,41 +121,40 @@ async function suffer(stage: Stage, databases: readonly Database[], holder: Host
     const settledAt = Date.now();
     await stage.until(`${database.service} answers again`, () => client.commits.some(({ sentAt }) => sentAt > settledAt), 100);
     await client.stop();
-    return judge(database, client.commits, holder, startedAt, await stage.viewOf(database.service));
+    return judge(stage, database, client.commits, holder, startedAt);
   };
   return Promise.all(runs.map(recover));
 }
 
-async function judge(database: Database, commits: readonly Commit[], holder: Host, startedAt: number, { loss }: VolumeView): Promise<Effect> {
-  const { service, engine, rows: earlier } = database;
-  const current = commits.at(-1)?.host ?? holder;
-  const rows = (database.rows = new Set((await query(engine, current, 'select id from commits;')).map(Number)));
-  const isIntact = (await query(engine, current, engine.check).catch(() => [])).join() === 'ok';
-  const [own, lost] = [commits.filter(({ host }) => host === holder), commits.filter(({ id }) => !rows.has(id))];
-  const [elsewhere, first, last] = [commits.find(({ host }) => host !== holder), lost[0], lost.at(-1)];
-  const stated = elsewhere === undefined ? null : loss;
-  const isStated = ({ sentAt, acknowledgedAt }: Commit): boolean => stated !== null && acknowledgedAt >= stated.since && sentAt <= stated.since + stated.maxMs;
-  const found = {
-    // Only the former holder's last commits may be missing.
-    corrupt: !isIntact || ![...earlier].every((id) => rows.has(id)) || lost.some((commit, index) => commit !== own.at(index - lost.length)),
-    'two writers': commits.some((commit, index) => commit.host !== (commits[index - 1] ?? commit).host && commit !== elsewhere),
-    'empty start': !rows.has(0),
-    'loss understated': !lost.every(isStated),
-    'loss not kept': last !== undefined && !(await isKept(service, last)),
-  };
-  const violations = VIOLATIONS.filter((name) => found[name]);
+async function judge(stage: Stage, database: Database, commits: readonly Commit[], holder: Host, startedAt: number): Promise<Effect> {
+  const { service, engine, held: earlier, reported } = database;
+  const ask = async (sql: string): Promise<string[]> => query(engine, await stage.holderOf(service), sql);
+  const rows = new Set((await stage.until(`${service} lists its rows`, () => ask('select id from commits;'))).map(Number));
+  const isIntact = (await stage.until(`${service} is checked`, () => ask(engine.check))).join() === 'ok';
+  const allLosses = lossesOf(await stage.viewOf(service));
+  const losses = allLosses.filter(({ since }) => !reported.includes(since));
+  database.held = [...earlier, ...commits].filter(({ id }) => rows.has(id));
+  database.reported = allLosses.map(({ since }) => since);
+  const violations = violationsOf({ earlier, commits, rows, isIntact, losses });
+  const lostRuns = runsOf(commits).map((run) => run.filter(({ id }) => !rows.has(id)));
+  for (const last of lostRuns.flatMap((run) => run.slice(-1))) if (!(await isKept(service, last))) violations.push('loss not kept');
   if (violations.length > 0) {
     const keyOf = (commit: Commit | undefined): string => (commit === undefined ? '' : `${commit.host.name} ${rows.has(commit.id) ? 'kept' : 'lost'}`);
     const edges = commits.filter((commit, index) => [index - 1, index + 1].some((other) => keyOf(commits[other]) !== keyOf(commit)));
-    say(`${service}: ${JSON.stringify({ startedAt, isIntact, loss, edges: edges.map((commit) => `${keyOf(commit)} ${commit.acknowledgedAt - startedAt}`) })}`);
+    say(
+      `${service}: ${JSON.stringify({ startedAt, isIntact, losses, edges: edges.map((commit) => `${keyOf(commit)} ${commit.acknowledgedAt - startedAt}`) })}`,
+    );
   }
+  const [elsewhere, lost = []] = [commits.find(({ host }) => host !== holder), lostRuns[0]];
+  const [first, last] = [lost[0], lost.at(-1)];
   return {
     engine: engine.name,
+    failovers: losses.length,
     downMs: elsewhere === undefined ? null : elsewhere.acknowledgedAt - startedAt,
     pauseMs: Math.max(...commits.map((commit, index) => commit.acknowledgedAt - (commits[index - 1] ?? commit).acknowledgedAt)),
     lostMs: (last?.acknowledgedAt ?? 0) - (first?.sentAt ?? 0),
     lostAfterMs: Math.max(0, (last?.acknowledgedAt ?? 0) - startedAt),
-    statedMs: stated?.maxMs ?? 0,
+    statedMs: losses[0]?.maxMs ?? 0,
     violations,
   };
 }
@@ -158,8 +162,8 @@ async function judge(database: Database, commits: readonly Commit[], holder: Hos
 /** Whether a snapshot of unreplicated changes on its node has that commit. */
 function isKept(service: string, { id, host }: Commit): Promise<boolean> {
   const look = async (): Promise<boolean> => {
-    const newest = globSync(`${service}.*/snapshots/*-unreplicated`, { cwd: host.path(POOL) }).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0];
-    return newest !== undefined && (await runCommand(['grep', '-rqF', noteOf(id), host.path(`${POOL}/${newest}`)])).code === 0;
+    const paths = globSync(`${service}.*/snapshots/*-unreplicated`, { cwd: host.path(POOL) }).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
+    return paths.length > 0 && (await runCommand(['grep', '-rqF', noteOf(id), ...paths.slice(0, 2).map((path) => host.path(`${POOL}/${path}`))])).code === 0;
   };
   return waitFor('the changes are kept', { withinMs: KEPT_WITHIN_MS, everyMs: 2_000 }, look).then(
     () => true,

@@ -10,10 +10,12 @@ export interface Fault {
 }
 
 export const VIOLATIONS = ['corrupt', 'two writers', 'empty start', 'loss understated', 'loss not kept'] as const;
+export type Violation = (typeof VIOLATIONS)[number];
 
 /** What a fault did to one database. */
 export interface Effect {
   readonly engine: string;
+  readonly failovers: number;
   /** From the fault until the first commit on another node. Null if the holder stayed. */
   readonly downMs: number | null;
   /** The longest time without a commit. */
@@ -22,11 +24,11 @@ export interface Effect {
   readonly lostMs: number;
   readonly lostAfterMs: number;
   readonly statedMs: number;
-  readonly violations: readonly (typeof VIOLATIONS)[number][];
+  readonly violations: readonly Violation[];
 }
 
-/** `failure` says why the databases did not recover. */
-export type Outcome = Fault & { readonly effects: readonly Effect[]; readonly failure?: string };
+/** `load` is the machine's load average. `failure` says why the databases did not recover. */
+export type Outcome = Fault & { readonly load: number; readonly effects: readonly Effect[]; readonly failure?: string };
 
 export interface SizeFigures {
   /** In MB. */

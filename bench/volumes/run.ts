@@ -13,8 +13,8 @@ import { measureLitestream } from './litestream.ts';
 import { readOutcomes } from './outcomes.ts';
 
 const FAULTS = 100;
-/** They run at the same time, because a fault is mostly waiting. */
-const MESHES = 2;
+/** Each has its own mesh. They run at the same time, because a fault is mostly waiting. */
+const SERVICES = ['pg', 'lite'];
 /** btrfs tells the disk about freed blocks two minutes later. */
 const SETTLING_SECONDS = 180;
 
@@ -31,7 +31,7 @@ export async function runFailover({ brief, rounds }: SuiteOptions): Promise<Suit
   rmSync(file, { force: true });
   await debianImages();
   const litestream = await measureLitestream(condaProgram('litestream=0.5', 'litestream'));
-  await measuredInLab('bench/volumes/faults.ts', file, String(brief ? 1 : rounds), 'timed', '0');
+  await measuredInLab('bench/volumes/faults.ts', file, String(brief ? 1 : rounds), 'timed', ...SERVICES);
   const cuts = readOutcomes(file);
   const effects = cuts.flatMap(({ effects, isSoon }) => effects.map((effect) => ({ ...effect, isSoon })));
   const rows = [...Map.groupBy(effects, ({ engine, isSoon }) => `${engine}${isSoon ? ", just after a standby's return" : ''}`)].map(([name, group]) => [
@@ -47,11 +47,11 @@ export async function runFailover({ brief, rounds }: SuiteOptions): Promise<Suit
 
 /** A run that was interrupted continues, if the executable is the same. */
 export async function runFaults({ brief }: SuiteOptions): Promise<SuiteResult> {
-  const [count, meshes] = brief ? [3, 1] : [FAULTS, MESHES];
+  const count = brief ? 3 : FAULTS;
   const file = join(DIST, `volume-faults-${hash('sha256', readFileSync(robonetProgram())).slice(0, 12)}.jsonl`);
   await debianImages();
-  const runMesh = (_: unknown, index: number): Promise<unknown> => measuredInLab('bench/volumes/faults.ts', file, String(count), 'mixed', String(index));
-  const results = readOutcomes(file).length >= count ? [] : await Promise.allSettled(Array.from({ length: meshes }, runMesh));
+  const runMesh = (service: string): Promise<unknown> => measuredInLab('bench/volumes/faults.ts', file, String(count), 'mixed', service);
+  const results = readOutcomes(file).length >= count ? [] : await Promise.allSettled(SERVICES.map(runMesh));
   const figures = readOutcomes(file);
   if (figures.length < count) throw results.find((result) => result.status === 'rejected')?.reason;
   const rows = [...Map.groupBy(figures, ({ kind }) => kind)].map(([kind, outcomes]) => {
