@@ -83,7 +83,7 @@ async function gather(stage: Stage, databases: readonly Database[], { target }: 
   const holder = fitting.find((host) => target === 'holder' || (host === leader) === (target === 'leading holder')) ?? leader;
   const bring = async ({ service, engine }: Database): Promise<void> => {
     if ((await stage.holderOf(service)) === holder) return;
-    await stage.until(`${service} moves`, () => stage.api.call('volumes.move', { volume: service, to: holder.name }, { timeoutMs: 0 }));
+    await stage.until(`${service} moves`, () => stage.move(service, holder.name));
     await stage.until(`${service} answers`, () => query(engine, holder, ''));
     await stage.replicated(service);
   };

@@ -1,7 +1,7 @@
 /** Inside the lab: `pgbench.ts ROUNDS SECONDS`. PostgreSQL on a plain folder and on a volume with one standby, in turns. */
 import { POSTGRES } from './database.ts';
 import type { PgbenchFigures } from './figures.ts';
-import { Stage } from './stage.ts';
+import { say, Stage } from './stage.ts';
 
 const [rounds = '1', seconds = '10'] = process.argv.slice(2);
 
@@ -15,7 +15,9 @@ await Stage.run(['a', 'b', 'c'], 'machine', async (stage): Promise<PgbenchFigure
   };
   const figures = { plain: [] as number[], replicated: [] as number[] };
   await Promise.all(Object.keys(figures).map((service) => pgbench(service, '--initialize', '--scale=4')));
-  for (let round = 0; round < Number(rounds); round += 1)
+  for (let round = 0; round < Number(rounds); round += 1) {
     for (const [service, rates] of Object.entries(figures)) rates.push(await pgbench(service, '--client=4', `--time=${seconds}`));
+    say(JSON.stringify(figures));
+  }
   return figures;
 });

@@ -89,6 +89,10 @@ export class Stage {
     say(`${service} is ready`);
   }
 
+  move(service: string, to: string): Promise<string> {
+    return this.host('a').check(['robonet', 'volume', 'move', service, '--to', to], { timeoutMs: WAIT_MS_MAX });
+  }
+
   async viewOf(service: string): Promise<VolumeView> {
     const [view] = await this.api.call('volumes.list', { volume: service });
     if (view === undefined) throw new Error(`${service} has no volume`);
