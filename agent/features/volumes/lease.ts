@@ -10,7 +10,7 @@ export interface Versioned {
 const leaseOf = ({ isPaused }: VolumeSet): number => (isPaused ? LIMITS.pausedLeaseMs : LIMITS.leaseMs);
 
 /** Otherwise a standby knows of every renewal: it is a promise of its own, or a write of the record. */
-const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
+export const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
 
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
 export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
@@ -74,7 +74,12 @@ export class Lease {
   /** Call with the record that a takeover replaces, before sending it. Returns how much of the wait has already passed. */
   beforeTakeover(set: VolumeSet, now: number): number {
     this.#takenEpoch = isRenewedByReads(set) || set.waitMs > 0 ? undefined : set.epoch + 1;
-    return this.#takenEpoch === undefined ? 0 : now - (this.#contact?.at ?? now);
+    return this.#takenEpoch === undefined ? 0 : this.silenceMs(now);
+  }
+
+  /** As a standby: the time since it last promised, or first saw this revision. */
+  silenceMs(now: number): number {
+    return now - (this.#contact?.at ?? now);
   }
 
   /** Whether every earlier holder has been fenced. Until then the holder must not write the record. */

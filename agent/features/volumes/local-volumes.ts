@@ -89,6 +89,7 @@ export class LocalVolumes {
     return {
       snapshots: set.copy.snapshots,
       ageMs: standby.ageMs,
+      isHolderDown: standby.isHolderDown,
       activity: holder?.activity ?? null,
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),

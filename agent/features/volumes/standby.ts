@@ -4,7 +4,8 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
 import { refused } from './errors.ts';
-import { takenOver, withLoss } from './lease.ts';
+import { isRenewedByReads, takenOver, withLoss } from './lease.ts';
+import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, memberOf, nameOf, reportOf } from './parts.ts';
 import { newestOf, parseSnapshot } from './snapshots.ts';
@@ -25,6 +26,8 @@ export class Standby {
   #failure: string | null = null;
   /** The epoch whose holder says that its disk has failed. */
   #brokenEpoch: number | undefined;
+  /** The revision of the record whose holder has fallen silent. */
+  #silentRevision: number | undefined;
 
   constructor(set: LocalSet) {
     this.#set = set;
@@ -34,12 +37,18 @@ export class Standby {
     return this.#failure === null && this.#matched?.epoch === this.#set.record.epoch ? Math.max(0, sinceBoot() - this.#matched.at) : null;
   }
 
+  /** By this node's own failure detector. */
+  get isHolderDown(): boolean {
+    return (memberOf(this.#set.parts, this.#set.record.holder)?.liveness ?? 'down') === 'down';
+  }
+
   renew(
     from: string,
     request: Announced & { readonly revision: number; readonly newest: string | null; readonly isBroken: boolean },
   ): { isPromised: boolean; snapshots: readonly string[] | null; failure: string | null } {
     const { entry, lease, copy } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
+    if (isFromHolder) this.#silentRevision = undefined;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
     if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
     const snapshots = isFromHolder && copy.isLoaded && this.#failure === null ? copy.snapshots : null;
@@ -71,6 +80,7 @@ export class Standby {
   async watch(): Promise<void> {
     const { record, lease, self } = this.#set;
     this.#set.applyLease();
+    if (record.standbys.includes(self) && !this.isHolderDown) this.#silentRevision = await this.#findSilence();
     // A stream from a dead node stays open for a minute.
     if (this.#isHolderLost()) this.#receiving?.abort(new Error('the holder is unreachable'));
     if (record.standbys.includes(self) && !lease.isCurrent) await this.#set.read();
@@ -121,8 +131,23 @@ export class Standby {
   }
 
   #isHolderLost(): boolean {
-    const { holder, epoch } = this.#set.record;
-    return this.#brokenEpoch === epoch || (memberOf(this.#set.parts, holder)?.liveness ?? 'down') === 'down';
+    const { value, revision } = this.#set.entry;
+    return this.#brokenEpoch === value.epoch || this.#silentRevision === revision || this.isHolderDown;
+  }
+
+  /**
+   * The failure detector of a node that has just returned or stalled can take a minute, and the copy would then be too old. A holder that
+   * does not respond is therefore also lost once its lease has certainly ended, or another standby finds it down.
+   */
+  async #findSilence(): Promise<number | undefined> {
+    const { parts, service, lease, record, self } = this.#set;
+    if (record.isPinned || record.isPaused || lease.silenceMs(sinceBoot()) < LIMITS.leaseMs - LIMITS.responseMsMax) return undefined;
+    const asked = [record.holder, ...record.standbys.filter((node) => node !== self)];
+    const [ofHolder, ...others] = await Promise.all(asked.map((node) => reportOf(parts, node, service)));
+    if (ofHolder !== undefined) return undefined;
+    const { value, revision } = await this.#set.read();
+    const isLost = !isRenewedByReads(value) || others.some((report) => report?.isHolderDown === true);
+    return isLost && lease.silenceMs(sinceBoot()) >= LIMITS.leaseMs ? revision : undefined;
   }
 
   /** A copy must not fill the disk that this node's own services write to. */
