@@ -111,6 +111,8 @@ export const scrubReport = z.strictObject({
   checkedBytes: count,
   damaged: z.array(z.strictObject({ node: z.string(), disk: z.string(), copies: count })),
   unavailable: z.array(z.string()).describe('names with a version that has no intact, reachable copy'),
+  onlyOldVersions: z.array(z.string()).optional().describe('those of them that have lost only replaced or deleted versions'),
+  unlisted: count.optional().describe('how many further names have such a version'),
   skipped: z.array(z.string()).describe('nodes that could not be checked'),
 });
 export type ScrubReport = z.infer<typeof scrubReport>;

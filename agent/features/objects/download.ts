@@ -159,7 +159,11 @@ async function downloadLocked(object: ObjectInfo, path: string, { client, signal
         count(piece.length);
       }
     };
-    await fill(offset, size, advance);
+    await fill(offset, size, advance).catch(async (error: unknown) => {
+      // An empty file has nothing to resume, and would stay for good once the object has a new version.
+      if ((await file.stat()).size === 0) await rm(partial, { force: true });
+      throw error;
+    });
     // A power cut or a pulled disk can leave a partial file with the right length and the wrong bytes.
     if (offset > 0 && !(await hasContentOf(partial, object))) await fill(0, offset, () => undefined);
     await file.utimes(new Date(), timeOf(mtimeOf(object)));

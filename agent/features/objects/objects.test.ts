@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, watch, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -184,6 +184,24 @@ test('a record that has rotted in the index is fetched again', async () => {
   database.close();
   expect(String(await get(c, 'inline'))).toBe('small');
   expect((await json(c, 'status')).nodes[2]).toMatchObject({ name: 'c', damaged: 1 });
+});
+
+test('one scrub finds an object whose copies are all damaged, and tells it from a lost old version', async () => {
+  const content = randomBytes(5_000);
+  const earlier = chunkFiles(b);
+  await put(b, 'rotten', content);
+  const chunk = basename(chunkFiles(b).find((name) => !earlier.includes(name)));
+  const damageAll = () => [a, b, c].forEach((agent) => writeFileSync(join(storeFolder(agent), 'chunks', chunk), 'x'));
+  damageAll();
+  expect(await json(a, 'scrub')).toMatchObject({ unavailable: ['rotten'], onlyOldVersions: [] });
+  expect((await store(a, 'get', 'rotten', path('rotten-copy/rotten'))).code).not.toBe(0);
+  expect(readdirSync(path('rotten-copy'))).toEqual([]);
+  await put(a, 'rotten', content);
+  expect(await json(a, 'scrub')).toMatchObject({ unavailable: [] });
+  await put(a, 'rotten', 'other');
+  damageAll();
+  expect((await store(a, 'scrub')).out).toContain('no intact copy is reachable: rotten (old versions only)');
+  await store(a, 'rm', '--purge', 'rotten');
 });
 
 test('a node that has lost the key takes the recovery key', async () => {

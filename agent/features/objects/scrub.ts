@@ -2,6 +2,7 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { ScrubReport } from './contract.ts';
+import type { Entry } from './engine/catalog.ts';
 import type { ScrubProgress } from './engine/repair.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import { snapshots } from './snapshots.ts';
@@ -13,12 +14,13 @@ export async function* scrubNode(node: StorageNode): AsyncGenerator<ScrubProgres
   yield* snapshots(node.scrub(progress), () => ({ ...progress, unavailable: progress.unavailable.slice(0, NAMES_MAX) }));
 }
 
-export async function* scrubMesh({ streams }: Platform, { env, cluster, replicator }: Unlocked, signal: AbortSignal): AsyncGenerator<ScrubReport> {
+export async function* scrubMesh({ streams }: Platform, { env, cluster, replicator, repair }: Unlocked, signal: AbortSignal): AsyncGenerator<ScrubReport> {
   await replicator.pullAll();
   const before = cluster.reachable();
   const progress = new Map<string, ScrubProgress>();
   const skipped = env.members().flatMap(({ id, name }) => (before.some((node) => node.id === id) ? [] : [name]));
   let done = false;
+  let unreadable: readonly Entry[] = [];
   const scrubbing = before
     .filter(({ report }) => report.hasKey)
     .map(async ({ id, name }) => {
@@ -31,16 +33,27 @@ export async function* scrubMesh({ streams }: Platform, { env, cluster, replicat
     });
   const finished = Promise.all(scrubbing).then(async () => {
     await replicator.openWrites();
+    // Each node verified only its own copies, and may have counted on others that have turned out damaged since.
+    unreadable = await repair.findUnreadable();
     done = true;
   });
   yield* snapshots(finished, () => ({
     done,
     skipped,
     checkedBytes: [...progress.values()].reduce((sum, { checkedBytes }) => sum + checkedBytes, 0),
-    unavailable: [...new Set([...progress.values()].flatMap(({ unavailable }) => unavailable))].sort(),
+    ...namesOf(unreadable),
     damaged: before.flatMap(({ id, name, report }) => {
       const copies = (cluster.peer(id).report?.damaged ?? 0) - report.damaged;
       return copies > 0 ? [{ node: name, disk: report.disk, copies }] : [];
     }),
   }));
+}
+
+/** Current objects come first, so that the limit never hides one behind old versions. */
+function namesOf(unreadable: readonly Entry[]): Pick<ScrubReport, 'unavailable' | 'onlyOldVersions' | 'unlisted'> {
+  const current = new Set(unreadable.flatMap(({ name, isCurrent }) => (isCurrent ? name : [])));
+  const old = new Set(unreadable.flatMap(({ name }) => (current.has(name) ? [] : name)));
+  const names = [...[...current].sort(), ...[...old].sort()];
+  const shown = names.slice(0, NAMES_MAX);
+  return { unavailable: shown, onlyOldVersions: shown.filter((name) => old.has(name)), unlisted: names.length - shown.length };
 }

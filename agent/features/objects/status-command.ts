@@ -71,13 +71,17 @@ export async function scrub(invocation: Invocation, context: VerbContext): Promi
   const { output } = context;
   const startedAt = performance.now();
   for await (const report of clientFor(invocation).stream('objects.scrub', {}, patient(context))) {
-    const { done, checkedBytes, damaged, unavailable, skipped } = report;
+    const { done, checkedBytes, damaged, unavailable, onlyOldVersions = [], unlisted = 0, skipped } = report;
     if (output.noteInteractive) output.noteRaw(`\r\u001B[K${done ? '' : progressLine(checkedBytes, 0, performance.now() - startedAt)}`);
     if (!done) continue;
     output.document('store-scrub', report);
     const findings = [
-      ...damaged.map(({ node, disk, copies }) => `${counted(copies, 'damaged copy', 'damaged copies')} on ${node} in ${disk}; repair has started`),
-      ...unavailable.map((name) => `no intact copy is reachable: ${name}`),
+      ...damaged.map(
+        ({ node, disk, copies }) =>
+          `${counted(copies, 'damaged copy', 'damaged copies')} on ${node} in ${disk}${unavailable.length === 0 ? '; repair has started' : ''}`,
+      ),
+      ...unavailable.map((name) => `no intact copy is reachable: ${name}${onlyOldVersions.includes(name) ? ' (old versions only)' : ''}`),
+      ...(unlisted === 0 ? [] : [`and of ${counted(unlisted, 'more name')}`]),
       ...skipped.map((name) => `not checked: ${name} is unreachable`),
     ];
     output.line(`verified ${formatBytes(checkedBytes)}${findings.length === 0 ? '; no damage found' : ''}`, ...findings.map(printable));

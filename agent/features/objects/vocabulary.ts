@@ -108,7 +108,9 @@ function scrubAnswer(reports: readonly ScrubReport[]): Answer {
     report.damaged.reduce((sum, { copies }) => sum + copies, 0),
     'damaged part',
   );
-  const lost = report.unavailable.length === 0 ? '' : ` No intact copy is reachable of ${listOf(report.unavailable)}.`;
+  const names = report.unavailable.map((name) => (report.onlyOldVersions?.includes(name) === true ? `an old version of ${name}` : name));
+  const unlisted = (report.unlisted ?? 0) === 0 ? '' : ` The same holds for ${counted(report.unlisted ?? 0, 'more name')}.`;
+  const lost = names.length === 0 ? '' : ` No intact copy is reachable of ${listOf(names)}.${unlisted}`;
   return { text: `Checked ${formatBytes(report.checkedBytes)}, and found ${damaged}.${lost}${unknownFor(report.skipped)}`, rows: report.damaged };
 }
 

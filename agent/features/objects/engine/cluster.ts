@@ -104,7 +104,10 @@ export class Cluster {
       return `${name} ${isDraining ? 'is draining' : report.state === 'ok' ? 'refused it' : OBSTACLES[report.state]}`;
     });
     const message = `the write needs ${needed} ${needed === 1 ? 'node' : 'nodes'}, and ${able.length} can take it: ${reasons.join(', ')}`;
-    return new Fault(errors['RN-OBJECT-002'], message, effect === undefined ? {} : { effect });
+    // Not even a single copy can be stored, so --accept-risk would not help.
+    const next =
+      'Check the nodes with `robonet store status`. If they are full, free space with `robonet store prune --old-versions`, or add a node or a disk.';
+    return new Fault(errors['RN-OBJECT-002'], message, { ...(effect !== undefined && { effect }), ...(able.length === 0 && { next }) });
   }
 
   /** Undefined if the call fails. The node then counts as unreachable until its next report. */

@@ -114,14 +114,7 @@ export class Repair {
 
   /** Verifies this node's records and chunks, and its share of the chunks on nodes without the key. */
   async scrub(progress: ScrubProgress): Promise<void> {
-    const { env, catalog, cluster, holder } = this.#context;
-    for (let entries = catalog.since(0, VERSIONS_PER_STEP); entries.length > 0; entries = catalog.since(entries.at(-1)?.seq ?? 0, VERSIONS_PER_STEP)) {
-      for (const entry of entries.filter(({ isInline }) => isInline)) {
-        progress.checkedBytes += entry.size;
-        if ((await this.#placementsOf(entry)) === undefined && catalog.bySeq(entry.seq) !== undefined) progress.unavailable.push(entry.name);
-      }
-      await new Promise<void>((resolve) => env.after(0, resolve));
-    }
+    const { env, cluster, holder } = this.#context;
     const verify = async (placements: readonly Placement[]): Promise<void> => {
       const nodes = cluster.reachable();
       await forEachLimited(placements, 2, async (placement) => {
@@ -135,8 +128,29 @@ export class Repair {
         }
       });
     };
-    await this.#audit(0, () => true, verify);
-    for (const [seq, value] of this.#health.entries()) if ((value & ~UNSETTLED) === 1) progress.unavailable.push(catalog.bySeq(seq)?.name ?? '');
+    for (const { name } of await this.findUnreadable(verify, (bytes) => (progress.checkedBytes += bytes))) progress.unavailable.push(name);
+  }
+
+  /** Asks the nodes now for the versions whose record, or one of whose chunks, has no copy. `verify` may drop holders first. */
+  async findUnreadable(verify?: (placements: readonly Placement[]) => Promise<void>, onInlineChecked?: (bytes: number) => void): Promise<Entry[]> {
+    const { env, catalog, cluster } = this.#context;
+    const unreadable = new Set<string>();
+    for (let entries = catalog.since(0, VERSIONS_PER_STEP); entries.length > 0; entries = catalog.since(entries.at(-1)?.seq ?? 0, VERSIONS_PER_STEP)) {
+      for (const entry of entries) {
+        if (entry.isInline) onInlineChecked?.(entry.size);
+        if ((await this.#placementsOf(entry)) === undefined) unreadable.add(entry.id);
+      }
+      await new Promise<void>((resolve) => env.after(0, resolve));
+    }
+    const check = async (placements: readonly Placement[]): Promise<void> => {
+      // A lost chunk may have been stored again for another version, as by a restore from a backup.
+      const unclaimed = placements.filter(({ holders }) => holders.size === 0);
+      await Promise.all(cluster.writable().map(({ id }) => this.#ask(id, 'claim', unclaimed)));
+      await verify?.(placements);
+      for (const { claim, holders } of placements) if (holders.size === 0) unreadable.add(claim[0]);
+    };
+    await this.#audit(0, () => true, check);
+    return [...unreadable].flatMap((id) => catalog.byId(id) ?? []);
   }
 
   /** Asks the nodes now. Returns the bytes on each, and the copies of the least replicated chunk. */
