@@ -11,6 +11,17 @@ const IS_FOLDER = 'folder() { [ -d "$1" ] && [ ! -L "$1" ]; }\n';
 const SET_ASIDE = 'if [ -e "$1" ] || [ -L "$1" ]; then mv -T "$1" "$2"; echo moved; fi';
 const TAR = `tar ${TAR_OPTIONS.map((option) => `'${option}'`).join(' ')}`;
 
+/**
+ * tar exits with 0 if its input ends between two files or inside a header. Only `--block-number` tells whether it reached the end marker,
+ * where it may stop reading.
+ */
+const UNPACK = `end=$(LC_ALL=C ${TAR} --block-number -xp -f - -C "$1"); cat >/dev/null
+case $end in
+  'block 0:'*) echo 'it is empty' >&2; exit 1;;
+  *'Block of NULs'*) sync -f "$1";;
+  *) echo 'it is incomplete, as after an interrupted copy' >&2; exit 1;;
+esac`;
+
 /** No volume's name starts with a dot. */
 const stagingOf = (path: string): string => join(dirname(path), '.incoming');
 
@@ -43,13 +54,12 @@ export async function unpackBeside(path: string, input: AsyncIterable<Uint8Array
   const staging = stagingOf(path);
   await run('rm -rf "$1"; mkdir -p "$1"', staging);
   try {
-    // tar may stop reading at the archive's end marker.
-    await runAsRoot({ script: `${TAR} -xp -f - -C "$1"; cat >/dev/null; sync -f "$1"`, words: [staging], input, confinedTo: staging });
+    await runAsRoot({ script: UNPACK, words: [staging], input, confinedTo: staging });
   } catch (error) {
     await deleteFolders([staging]);
     throw isFault(error)
       ? error
-      : refused(`the archive cannot be unpacked: ${messageOf(error)}`, 'Give a folder or an uncompressed tar file, and check the free space.');
+      : refused(`the archive cannot be unpacked: ${messageOf(error)}`, 'Give a folder or a complete, uncompressed tar file, and check the free space.');
   }
   return staging;
 }
