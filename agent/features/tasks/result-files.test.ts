@@ -65,3 +65,26 @@ test.each([
 test('a secret is masked across chunks', async () => {
   expect(await text(Readable.from(['a hun', 'ter2 hun']).pipe(secretMask(['hunter2'])))).toBe('a ******* hun');
 });
+
+const PROFILE = '[storage]\ntype = webdav\n  pass = x8Kd93mQ\nid\n';
+
+test.each([
+  ['whole', [PROFILE], `<${PROFILE}>`, `<${'*'.repeat(PROFILE.length)}>`],
+  ['after word splitting', ['ab\n  cd\n'], '<ab cd>', '<*****>'],
+  ['by line', [PROFILE], 'bad line: pass = x8Kd93mQ\r\n', 'bad line: ***************\r\n'],
+  ['in JSON', ['a"b\\c'], '{"p":"a\\"b\\\\c"}', '{"p":"*******"}'],
+  ['in a URL', ['p@ss wörd'], '//u:p%40ss%20w%C3%B6rd@db', `//u:${'*'.repeat(18)}@db`],
+  ['as a field', ['{"token":"hunter22"}'], 'with hunter22', 'with ********'],
+  ['that begins with another', ['hunter2', 'hunter2-admin'], 'hunter2-admin hunter2', '************* *******'],
+  ['that looks like a setting', ['kim=letmein'], 'kim=letmein', '***********'],
+  ['from a list of logins', ['kim:letmein\nlou:sesame'], 'lou:sesame', '**********'],
+])('a secret is masked %s, in chunks of any size', async (_, secrets, written, shown) => {
+  for (let size = 1; size <= written.length; size += 1)
+    expect(await text(Readable.from(written.match(new RegExp(`.{1,${size}}`, 'gs'))).pipe(secretMask(secrets)))).toBe(shown);
+});
+
+test('lines that a secret shares with unrelated files stay', async () => {
+  const certificate = (body) => `-----BEGIN CERTIFICATE-----\n${body}\n-----END CERTIFICATE-----\n`;
+  const written = `${certificate('b3RoZXI=')}[storage]\ntype = webdav\n`;
+  expect(await text(Readable.from([written]).pipe(secretMask([PROFILE, certificate('c2VjcmV0')])))).toBe(written);
+});

@@ -1,4 +1,5 @@
 import { Transform } from 'node:stream';
+import { formsOf, isCommonLine } from '#agent/platform/config/redactor.ts';
 
 /** The last line of a task's standard error if masking changed data that someone may keep. */
 export const MASKED = {
@@ -8,28 +9,38 @@ export const MASKED = {
 
 /** Replaces secrets in a task's output, also where one spans two chunks. `onMasked` learns whether it was after `filesMarker`. */
 export function secretMask(secrets: readonly string[], onMasked?: (where: keyof typeof MASKED) => void, filesMarker?: string): Transform {
-  const needles = secrets.filter(Boolean).map((secret) => Buffer.from(secret).toString('latin1'));
-  const longest = Math.max(0, ...needles.map(({ length }) => length));
-  let [held, passed, isInFiles] = ['', '', false];
-  const mask = (text: string, where: keyof typeof MASKED): string => {
-    // The length stays, because result files have announced their size.
-    const masked = needles.reduce((rest, needle) => rest.replaceAll(needle, '*'.repeat(needle.length)), text);
-    if (masked !== text) onMasked?.(where);
-    return masked;
-  };
+  // Unlike a log, output may be data, which masking a common line would damage.
+  const forms = secrets.flatMap((secret) => formsOf(secret).filter((form) => form === secret.trim() || form === secret || !isCommonLine(form)));
+  const needles = [...new Set(forms)].map((form) => Buffer.from(form).toString('latin1'));
+  /** The end of the output that may begin a secret, as it was written and as masked so far. */
+  let held = { plain: '', masked: Buffer.alloc(0) };
+  let [passed, isInFiles] = ['', false];
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {
-      const plain = held + chunk.toString('latin1');
+      const plain = held.plain + chunk.toString('latin1');
+      const masked = Buffer.concat([held.masked, chunk]);
       const marker = isInFiles || filesMarker === undefined ? -1 : (passed + plain).indexOf(filesMarker);
       const filesAt = isInFiles ? 0 : marker === -1 ? plain.length : Math.max(0, marker - passed.length);
       isInFiles ||= marker !== -1;
-      const text = mask(plain.slice(0, filesAt), 'output') + mask(plain.slice(filesAt), 'files');
-      held = text.slice(Math.max(0, text.length - longest));
-      while (held !== '' && !needles.some((needle) => needle.startsWith(held))) held = held.slice(1);
-      const ready = text.slice(0, text.length - held.length);
-      if (filesMarker !== undefined) passed = (passed + ready).slice(-filesMarker.length);
-      done(null, Buffer.from(ready, 'latin1'));
+      for (const needle of needles)
+        for (let at = plain.indexOf(needle, held.plain.length - needle.length + 1); at !== -1; at = plain.indexOf(needle, at + needle.length)) {
+          // The length stays, because result files have announced their size.
+          masked.fill('*', at, at + needle.length);
+          onMasked?.(at < filesAt ? 'output' : 'files');
+        }
+      const ready = Math.min(plain.length, ...needles.map((needle) => partialMatchAt(plain, needle)));
+      held = { plain: plain.slice(ready), masked: masked.subarray(ready) };
+      if (filesMarker !== undefined) passed = (passed + plain.slice(0, ready)).slice(-filesMarker.length);
+      done(null, masked.subarray(0, ready));
     },
-    flush: (done) => done(null, Buffer.from(held, 'latin1')),
+    flush: (done) => done(null, held.masked),
   });
+}
+
+/** Where `text` ends with an incomplete `needle`; its length if it does not. */
+function partialMatchAt(text: string, needle: string): number {
+  const first = needle.charAt(0);
+  let at = text.indexOf(first, text.length - needle.length + 1);
+  while (at !== -1 && !needle.startsWith(text.slice(at))) at = text.indexOf(first, at + 1);
+  return at === -1 ? text.length : at;
 }

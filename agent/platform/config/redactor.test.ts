@@ -22,3 +22,9 @@ test.each([
   redactor.add(JSON.stringify({ [name]: value }));
   expect(redactor.mask(value)).toBe(shown);
 });
+
+test('a line of a secret is masked without its indentation', () => {
+  const redactor = new Redactor();
+  redactor.add('db:\r\n  password: hunter2\r\n');
+  expect(redactor.mask('cannot parse "password: hunter2"')).toBe('cannot parse "***"');
+});

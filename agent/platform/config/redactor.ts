@@ -4,6 +4,7 @@ import type { Log } from '#core/log/log.ts';
 /** Shorter lines of a multi-line secret, such as `}`, are too common to mask. */
 const LINE_CHARACTERS_MIN = 8;
 const FIELD_CHARACTERS_MIN = 6;
+const SETTING_CHARACTERS_MAX = 12;
 
 const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|webhook|dsn/i;
 /** Words and numbers with separators, as in a time zone, a size, a host name or a URL without credentials; or a path. */
@@ -26,16 +27,32 @@ function privateFieldsOf(secret: string): readonly string[] {
   });
 }
 
+/**
+ * The ways in which programs print a secret: as it is, after a shell's word splitting, line by line, and in JSON, URL and base64 encoding. In a JSON object,
+ * the fields that look private count too.
+ */
+export function formsOf(secret: string): readonly string[] {
+  const lines = secret
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(({ length }) => length >= LINE_CHARACTERS_MIN);
+  const encoded = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret), Buffer.from(secret).toString('base64')];
+  return [secret, secret.trim().replace(/\s+/g, ' '), ...lines, ...encoded, ...privateFieldsOf(secret).flatMap(formsOf)].filter((form) => form !== '');
+}
+
+/** A line that unrelated files have too: a PEM boundary, a section heading, or a setting such as `type = s3`. */
+export function isCommonLine(line: string): boolean {
+  const [, name = '', value = ''] = /^([\w.-]+)(?: ?= ?|: |:$)(.*)$/.exec(line) ?? [];
+  if (name === '') return /^(?:-----(?:BEGIN|END) [A-Z\d ]+-----|\[[\w .-]+\])$/.test(line);
+  return !PRIVATE_NAME.test(name) && /^(?:[a-z]+\d?(?:[./-][a-z\d]+)*|\d{0,5})$/.test(value) && value.length <= SETTING_CHARACTERS_MAX;
+}
+
 export class Redactor {
   /** Longest first, so that a secret that contains another is masked whole. */
   #forms: readonly string[] = [];
 
-  /** Covers the value, each of its lines, and its JSON, URL and base64 forms; in a JSON object, also the fields that look private. */
   add(secret: string): void {
-    for (const field of privateFieldsOf(secret)) this.add(field);
-    const lines = secret.split(/\r?\n/).filter((line) => line.trim().length >= LINE_CHARACTERS_MIN);
-    const encoded = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret), Buffer.from(secret).toString('base64')];
-    this.#forms = [...new Set([...this.#forms, secret, ...lines, ...encoded])].filter((form) => form !== '').sort((a, b) => b.length - a.length);
+    this.#forms = [...new Set([...this.#forms, ...formsOf(secret)])].sort((a, b) => b.length - a.length);
   }
 
   mask(text: string): string {
