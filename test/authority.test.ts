@@ -117,7 +117,7 @@ describe('authority', { timeout: 120_000 }, () => {
 
   it("ends a revoked admin's triggers, receivers and keys, lists them, and lets another admin adopt them", async () => {
     const { api } = attic().as((await addOperator(mesh, 'kim', 'admin')).principalOn(0));
-    await api.call('workflows.apply', { definition: { ...invites('cards', 'by-kim'), triggers: [{ file_stored: 'cards/' }] } });
+    await api.call('workflows.apply', { definition: { ...invites('cards', 'by-kim'), triggers: [{ file_stored: 'cards/' }, { cron: '0 3 1 1 *' }] } });
     await api.call('alerts.apply', { settings: settings([{ kind: 'command', command: ['true'], severity: 'critical' }]) });
     const { urls, token } = await api.call('metrics.serve', { listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] } });
     const scrape = async (bearer: string) => (await fetch(new URL('/metrics', urls[0]), { headers: { authorization: `Bearer ${bearer}` } })).status;
@@ -127,6 +127,7 @@ describe('authority', { timeout: 120_000 }, () => {
     const { err } = await mesh.agents[0].robonet(['operator', 'revoke', 'kim']);
     for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint', 'S3 credentials']) expect(err).toContain(what);
     expect(codes()).toEqual(expect.arrayContaining(['WORKFLOW_SUSPENDED', 'ALERT_RECEIVERS_SUSPENDED']));
+    expect((await keyless(0).call('workflows.list', {})).workflows.find(({ name }) => name === 'cards').nextAt).toBeNull();
     expect(await scrape(token)).toBe(401);
     const client = new S3Client({ endpoint: s3.urls[0], region: 'us-east-1', credentials: { ...s3 } });
     await expect(client.send(new ListBucketsCommand())).rejects.toThrow('The credentials have ended');

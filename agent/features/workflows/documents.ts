@@ -12,6 +12,7 @@ const scheduleFields = {
   steps,
   when: text.describe('as text, in the time zone in which it was added'),
   nextAt: wall,
+  suspended: text.optional().describe('why it will not run at `nextAt`'),
   running: flag,
   last: z
     .strictObject({

@@ -176,6 +176,8 @@ export class Registry {
 
   #view(workflow: Workflow, saved: SavedRecord): WorkflowView {
     const { skipped } = this.#repository.status.get(workflow.name) ?? {};
-    return { ...describeWorkflow(workflow, saved, this.#platform.clock.now().wall), ...(skipped && { skipped }) };
+    const { authority, clock } = this.#platform;
+    const isSuspended = authority.rightsOf(saved.author, subjectOf(saved.version)).ended !== null;
+    return { ...describeWorkflow(workflow, saved, clock.now().wall), ...(isSuspended && { nextAt: null }), ...(skipped && { skipped }) };
   }
 }

@@ -42,9 +42,9 @@ export async function listSchedules(invocation: Invocation, { output, signal }: 
 }
 
 function table(schedules: readonly ScheduleView[], dim: (text: string) => string): readonly string[] {
-  const rows = schedules.map(({ id, sentence, nextAt, running, last }) => [
+  const rows = schedules.map(({ id, sentence, nextAt, suspended, running, last }) => [
     id.slice(0, 8),
-    running ? 'running' : localTime(nextAt),
+    running ? 'running' : suspended === undefined ? localTime(nextAt) : 'suspended',
     last === null ? '-' : `${STATES[last.state]}, ${formatRelative(last.at, Date.now())}`,
     printable(sentence),
   ]);
@@ -53,6 +53,11 @@ function table(schedules: readonly ScheduleView[], dim: (text: string) => string
     rows,
     dim,
   );
+}
+
+function nextWords({ running, suspended, nextAt }: ScheduleView): string {
+  if (running) return 'running now';
+  return suspended === undefined ? `next at ${localTime(nextAt)}` : printable(`suspended: ${suspended}`);
 }
 
 const STATES = { well: 'well', told: 'notification', failed: 'failed' } as const;
@@ -70,7 +75,7 @@ function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, co
     ...renderPairs([
       ['schedule', schedule.id],
       ['sentence', printable(schedule.sentence)],
-      ['when', `${schedule.when}; ${schedule.running ? 'running now' : `next at ${localTime(schedule.nextAt)}`}`],
+      ['when', `${schedule.when}; ${nextWords(schedule)}`],
       ['last run', lastWords(schedule.last)],
       ...(schedule.told === null ? [] : [['notification', printable(`${schedule.told.text} (since ${localTime(schedule.told.since)})`)] as const]),
     ]),

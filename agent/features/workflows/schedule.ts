@@ -23,6 +23,8 @@ export interface ScheduleView {
   readonly steps: Graph;
   readonly when: string;
   readonly nextAt: Millis;
+  /** Why it will not run at `nextAt`. */
+  readonly suspended?: string;
   readonly running: boolean;
   readonly last: LastRun | null;
   /** Shown by `robonet status` until a run finds nothing or it is dismissed. */

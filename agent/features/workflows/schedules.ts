@@ -15,7 +15,7 @@ import type { LocalSchedules } from './local-schedules.ts';
 import { meantBy } from './meant.ts';
 import { NO_STATUS, type SavedRecord, type ScheduleRecord } from './records.ts';
 import type { Registry } from './registry.ts';
-import { newRun, type Repository } from './repository.ts';
+import { newRun, type Repository, subjectOf } from './repository.ts';
 import { installedVerbs } from './run-query.ts';
 import { type Draft, type ScheduleView, timingOf } from './schedule.ts';
 import { nextAfter } from './timing.ts';
@@ -122,7 +122,9 @@ export class Schedules {
     const served = repository.cursors.list(`${name}/`)[0]?.value.position ?? 0;
     const nextAt = timing.kind === 'once' ? timing.at : nextAfter(triggerOf(timing), Math.max(this.#now(), served), saved.zone);
     const { last, told } = repository.status.get(name) ?? NO_STATUS;
-    return { id, sentence, steps, when: timingWords(timing), nextAt, running: repository.isRunning(name), last, told };
+    const { ended } = this.#platform.authority.rightsOf(saved.author, subjectOf(saved.version));
+    const view = { id, sentence, steps, when: timingWords(timing), nextAt, running: repository.isRunning(name), last, told };
+    return ended === null ? view : { ...view, suspended: ended };
   }
 
   #all(): readonly Located[] {

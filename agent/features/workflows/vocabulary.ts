@@ -290,12 +290,16 @@ export const vocabulary: Vocabulary = {
       answer: async (schedules, _, { api }) => {
         const { workflows } = await api.call('workflows.list', {});
         const all = [
-          ...schedules.map(({ sentence, nextAt }) => `"${sentence}" on ${momentWords(nextAt)}`),
+          ...schedules.map(({ sentence, nextAt, suspended }) => `"${sentence}" ${suspended === undefined ? `on ${momentWords(nextAt)}` : '(suspended)'}`),
           ...nextRuns(workflows).map((run) => `the workflow ${run}`),
         ];
         return {
           text: `${listing('schedule', all)} Scheduled backups are not counted; \`robonet store backups\` lists them.`,
-          rows: schedules.map(({ id, sentence, nextAt }) => ({ schedule: id.slice(0, 8), sentence, next: momentWords(nextAt) })),
+          rows: schedules.map(({ id, sentence, nextAt, suspended }) => ({
+            schedule: id.slice(0, 8),
+            sentence,
+            next: suspended === undefined ? momentWords(nextAt) : 'suspended',
+          })),
         };
       },
     }),
