@@ -4,7 +4,6 @@ import type { Log } from '#core/log/log.ts';
 /** Shorter lines of a multi-line secret, such as `}`, are too common to mask. */
 const LINE_CHARACTERS_MIN = 8;
 const FIELD_CHARACTERS_MIN = 6;
-const SETTING_CHARACTERS_MAX = 12;
 
 const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|webhook|dsn/i;
 /** Words and numbers with separators, as in a time zone, a size, a host name or a URL without credentials; or a path. */
@@ -40,11 +39,11 @@ export function formsOf(secret: string): readonly string[] {
   return [secret, secret.trim().replace(/\s+/g, ' '), ...lines, ...encoded, ...privateFieldsOf(secret).flatMap(formsOf)].filter((form) => form !== '');
 }
 
-/** A line that unrelated files have too: a PEM boundary, a section heading, or a setting such as `type = s3`. */
+/** A line that unrelated files have too: a PEM boundary, a section heading, or a short setting such as `type = s3`. */
 export function isCommonLine(line: string): boolean {
   const [, name = '', value = ''] = /^([\w.-]+)(?: ?= ?|: |:$)(.*)$/.exec(line) ?? [];
   if (name === '') return /^(?:-----(?:BEGIN|END) [A-Z\d ]+-----|\[[\w .-]+\])$/.test(line);
-  return !PRIVATE_NAME.test(name) && /^(?:[a-z]+\d?(?:[./-][a-z\d]+)*|\d{0,5})$/.test(value) && value.length <= SETTING_CHARACTERS_MAX;
+  return !PRIVATE_NAME.test(name) && /^(?!.{13})(?:[a-z]+\d?(?:[./-][a-z\d]+)*|\d{0,5})$/.test(value);
 }
 
 export class Redactor {
