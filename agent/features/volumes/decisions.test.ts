@@ -4,7 +4,7 @@ import { chooseStandbys, chooseSuccessor } from './choices.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
-import { isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, surplusSnapshots } from './snapshots.ts';
+import { isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, snapshotToRestore, surplusSnapshots } from './snapshots.ts';
 
 function thinned(times, first = []) {
   return times.reduce((ids, at) => {
@@ -87,4 +87,14 @@ test('a takeover keeps the losses that were not dismissed', () => {
   expect([changeBy('b', set, after), changeBy('b', set, { ...after, earlierLosses: [] })]).toEqual(['takeover', undefined]);
   const many = Array.from({ length: 30 }, (_, since) => ({ ...first, since }));
   expect(lossesOf(many.reduce(withLoss, set))).toEqual(many.slice(-10));
+});
+
+test('a restore does not pass over a period that only another node has', () => {
+  const own = ['1-1-1000', '1-90-900000'];
+  const all = [...own, '1-2-1004', '1-50-500000', '1-51-500100-unreplicated'];
+  expect(snapshotToRestore(own, all, 2_000_000).id).toBe('1-1-1000');
+  expect(snapshotToRestore(own, all, 600_000_000).id).toBe('1-50-500000');
+  expect(snapshotToRestore(own.slice(1), all, 2_000_000).id).toBe('1-2-1004');
+  expect(snapshotToRestore(own, [...all, '1-99-990000'], 999_000_000).id).toBe('1-90-900000');
+  expect(snapshotToRestore(own, all, 999_000)).toBeUndefined();
 });

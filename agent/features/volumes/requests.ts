@@ -8,7 +8,7 @@ import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { KEYS, serviceName, volumeName, volumesOfKind } from './records.ts';
-import { newestOf, parseSnapshot, snapshotAsOf } from './snapshots.ts';
+import { newestOf, parseSnapshot, snapshotToRestore } from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -72,11 +72,12 @@ export class Requests {
       );
     const holder = this.#holderOf(found);
     const own = (await reportOf(this.#parts, holder, service))?.snapshots ?? [];
-    const snapshot = given ?? snapshotAsOf(own, at ?? 0)?.id;
-    if (snapshot === undefined) throw notFound(`the holder of ${service} has no snapshot that old`, `Run \`robonet volume snapshots ${service}\`.`);
+    const all = given === undefined ? (await listSnapshots(this.#parts, found)).map(({ id }) => id) : [];
+    const snapshot = given ?? snapshotToRestore(own, all, at ?? 0)?.id;
+    if (snapshot === undefined) throw notFound(`no reachable node has a snapshot of ${service} that old`, `Run \`robonet volume snapshots ${service}\`.`);
     if (!own.includes(snapshot)) {
       const node = await this.#nodeWith(found, snapshot);
-      throw refused(`snapshot ${snapshot} is only on ${node}`, `Run \`robonet volume move ${service} --to ${node}\` first.`);
+      throw refused(`snapshot ${snapshot} is only on ${node}`, `Run \`robonet volume move ${service} --to ${node}\` first, or choose another with --snapshot.`);
     }
     const result = { service, snapshot, at: parseSnapshot(snapshot).at, undo: null };
     if (dryRun) return result;

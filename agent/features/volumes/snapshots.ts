@@ -46,6 +46,16 @@ export function snapshotAsOf(ids: readonly string[], time: number): Snapshot | u
     .findLast(({ at }) => at <= time);
 }
 
+/**
+ * Prefers the holder's, since nodes keep snapshots of slightly different times, unless it lacks that period because it was offline or is new.
+ * The holder's newest always counts: restoring it is how the owner rejects a standby that is ahead.
+ */
+export function snapshotToRestore(own: readonly string[], all: readonly string[], time: number): Snapshot | undefined {
+  const [ofHolder, best] = [snapshotAsOf(own, time), snapshotAsOf(all, time)];
+  if (ofHolder === undefined || best === undefined) return ofHolder ?? best;
+  return ofHolder.id === newestOf(own)?.id || best.at - ofHolder.at <= MINUTE ? ofHolder : best;
+}
+
 export function nextSnapshotId(ids: readonly string[], epoch: number, wall: number, label?: Label): string {
   const sequences = ids.map(parseSnapshot).map((each) => (each.epoch === epoch ? each.sequence : 0));
   return [epoch, Math.max(0, ...sequences) + 1, Math.max(0, Math.floor(wall / 1_000)), ...(label === undefined ? [] : [label])].join('-');
