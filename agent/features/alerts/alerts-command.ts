@@ -7,12 +7,8 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import type { AlertView, SilenceView } from './contract.ts';
-
-function stateOf({ state, acknowledgedBy, silenced }: AlertView): string {
-  if (state !== 'firing') return state;
-  return acknowledgedBy === null ? (silenced ? 'silenced' : 'firing') : `acknowledged by ${printable(acknowledgedBy)}`;
-}
+import type { SilenceView } from './contract.ts';
+import { stateOf } from './state-words.ts';
 
 function scopeOf({ rule, node, until }: SilenceView): string {
   return printable(`${rule ?? 'all rules'} on ${node ?? 'all nodes'} until ${formatTimestamp(until)}`);

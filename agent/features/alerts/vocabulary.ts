@@ -15,6 +15,7 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS } from './limits.ts';
+import { stateOf } from './state-words.ts';
 
 const ALERT: NameType = {
   nouns: 'alert, alarm',
@@ -61,7 +62,10 @@ function alertsAnswer(
         (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
     );
   const alerts = inScope.filter((alert) => kinds.every((kind) => kindsOf(alert).includes(kind)));
-  const said = alerts.slice(0, ALERTS_SAID_MAX).map(({ summary, state }) => (state === 'resolved' ? `${summary} (resolved).` : `${summary}.`));
+  const rows = alerts.map((alert) => ({ id: alert.id, rule: alert.rule, severity: alert.severity, state: stateOf(alert), summary: alert.summary }));
+  const said = rows
+    .slice(0, ALERTS_SAID_MAX)
+    .map(({ summary, state }) => (state === 'firing' || state === 'notification' ? `${summary}.` : `${summary} (${state}).`));
   const notes = [
     ...(alerts.length > said.length ? [`The table has ${String(alerts.length - said.length)} more.`] : []),
     ...(inScope.length > alerts.length ? [`Not listed: ${counted(inScope.length - alerts.length, 'other alert')}.`] : []),
@@ -71,7 +75,7 @@ function alertsAnswer(
   return withLead(
     {
       text: [...(alerts.length === 0 ? [none] : said), ...notes].join(' '),
-      rows: alerts.map(({ id, rule, severity, state, summary }) => ({ id, rule, severity, state, summary })),
+      rows,
     },
     ...(isFull ? droppedBefore('Alerts', Math.min(...all.filter(({ endedAt }) => endedAt !== null).map(({ startedAt }) => startedAt)), range) : []),
   );

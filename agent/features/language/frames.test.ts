@@ -127,7 +127,7 @@ describe('an answer', () => {
       if (outputs[method] instanceof Fault) throw outputs[method];
       return outputs[method];
     };
-    const api = { call, stream: (_, { name }) => outputs.versions.filter((one) => one.name.startsWith(name)) };
+    const api = { call, stream: (_, { name, isPrefix }) => outputs.versions.filter((one) => (isPrefix ? one.name.startsWith(name) : one.name === name)) };
     return (await answerFor(intent, await callByName(api, graph[0], intent), mesh, api)).text;
   };
 
@@ -200,6 +200,30 @@ describe('an answer', () => {
     const versions = [{ name: 'docs/old.txt', deleted: true, author: 'ada', storedAt: NOW, size: 0 }];
     for (const name of ['docs/old.txt', 'old.txt'])
       expect(await answerTo(`who deleted ${name}`, { versions })).toMatch(/^docs.old.txt was deleted by ada on Thu/);
+  });
+
+  test('tells a nested folder from a missing file', async () => {
+    const versions = [
+      { name: 'docs/2025/a.txt', deleted: false, author: 'ada', storedAt: NOW, size: 7 },
+      { name: 'docs/2025/a.txt', deleted: false, author: 'ada', storedAt: NOW - 2, size: 100 },
+      { name: 'docs/2025/b/c.txt', deleted: true, author: 'bo', storedAt: NOW - 1, size: 0 },
+      { name: 'docs/2025-old/d.txt', deleted: false, author: 'ada', storedAt: NOW, size: 50 },
+    ];
+    for (const said of ['how big is docs/2025', 'who deleted docs/2025'])
+      expect(await answerTo(said, { versions })).toMatch(/^The folder docs.2025 has 1 object of 7 B, and 1 deleted object\..*c.txt was deleted by bo/);
+    expect(await answerTo('how big is docs/2024', { versions })).toMatch(/^The store has no version/);
+    const removing = (objects) =>
+      answerTo('delete docs/2025 from the store', { 'objects.remove': { removed: false }, 'objects.list': { objects, folders: [] } });
+    expect(await removing(versions)).toMatch(/^Nothing was deleted: docs.2025 is a folder/);
+    expect(await removing([])).toBe('docs/2025 does not exist.');
+  });
+
+  test('says that an alert is silenced or acknowledged', async () => {
+    const alerts = [
+      { ...alert('Disk full', 'warning'), silenced: true },
+      { ...alert('Hot', 'warning'), acknowledgedBy: 'ada' },
+    ];
+    expect(await answerTo('are any alerts firing', { 'alerts.list': { alerts } })).toBe('Disk full (silenced). Hot (acknowledged by ada).');
   });
 
   test('of a change records the person', async () => {

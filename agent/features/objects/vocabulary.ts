@@ -44,8 +44,11 @@ const RESTORE_TO = 'restore, recover, revert, roll back, rollback, put back, bri
 const AS_OF = `${STORE}, from, at, as of, as, state, version, how, what, way, it was, its, back, like, they were, was, were, it looked, whole, everything, copy, me`;
 const REMOVE = 'delete, remove, rm, erase, trash, get rid of, throw away, throw out, discard, bin, chuck, drop, del';
 
-function removed(result: { readonly removed: boolean }, asked: { readonly name: string }): Answer {
-  return { text: result.removed ? `Deleted ${asked.name}; \`robonet store restore\` brings it back.` : `${asked.name} does not exist.` };
+async function removed(result: { readonly removed: boolean }, { name }: { readonly name: string }, { api }: AnswerContext): Promise<Answer> {
+  if (result.removed) return { text: `Deleted ${name}; \`robonet store restore\` brings it back.` };
+  const { objects, folders } = await api.call('objects.list', listInput({ folder: name }));
+  if (objects.length + folders.length === 0) return { text: `${name} does not exist.` };
+  return { text: `Nothing was deleted: ${name} is a folder. \`robonet store rm -r\` deletes a folder with its files.` };
 }
 
 function put({ path, folder }: { readonly path: string; readonly folder: string | undefined }): readonly string[] {
@@ -85,8 +88,26 @@ function versionRow({ name, version, storedAt, storedBy, author, size, deleted }
   return { name, version, stored: momentWords(storedAt), by: storedBy, author: author ?? null, size: deleted ? 'deleted' : formatBytes(size) };
 }
 
-/** A deleted file is in no list of names, so a name without its folder is looked for here. */
+/** `versions` are those of the files in the folder, at any depth, with each file's newest first. */
+function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
+  const current = [...Map.groupBy(versions, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1)).sort((a, b) => b.storedAt - a.storedAt);
+  const kept = current.filter(({ deleted }) => !deleted);
+  const size = formatBytes(kept.reduce((sum, one) => sum + one.size, 0));
+  const deletion = current.find(({ deleted }) => deleted);
+  const changes = current.filter((one) => one === current[0] || one === deletion).map(changeWords);
+  const gone = deletion === undefined ? '' : `, and ${counted(current.length - kept.length, 'deleted object')}`;
+  return {
+    text: `The folder ${folder} has ${counted(kept.length, 'object')} of ${size}${gone}. Most recently, ${listOf(changes)}.`,
+    rows: current.map(versionRow),
+  };
+}
+
+/** Deleted files and nested folders are in no list of names, so a folder, or a name without its folder, is looked for here. */
 async function versionsAnswer(exact: readonly ObjectInfo[], { name }: { readonly name: string }, { api }: AnswerContext): Promise<Answer> {
+  const { prefix } = listInput({ folder: name });
+  const inFolder: ObjectInfo[] = [];
+  if (exact.length === 0 || name === prefix) for await (const one of api.stream('objects.versions', { name: prefix, isPrefix: true })) inFolder.push(one);
+  if (inFolder.length > 0) return folderAnswer(name, inFolder);
   const versions = [...exact];
   if (exact.length === 0)
     for await (const one of api.stream('objects.versions', { name: '', isPrefix: true })) if (one.name.endsWith(`/${name}`)) versions.push(one);
