@@ -16,6 +16,8 @@ export const POOL = '/run/robonet-volumes/pool';
 const IMAGE = 'pool.img';
 /** ext4 allows no file of 16 TiB. */
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
+/** Each fsync writes several tree nodes. This is half the default, and still holds every extended attribute that ext4 can. */
+const NODE_BYTES = 8_192;
 const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
 
 /** An existing image is never formatted. Prints the file system's folder in sysfs. */
@@ -29,10 +31,13 @@ if ! mountpoint -q ${POOL}; then
     if [ ! -e "$image" ]; then
       rm -f "$image.new"; truncate -s 1M "$image.new"
       [ "$(stat -c %b "$image.new")" -lt 1024 ] || { rm "$image.new"; echo "the disk of $folder has no sparse files; format it as ext4" >&2; exit 1; }
-      truncate -s "$size" "$image.new"; mkfs.btrfs -q -m single "$image.new" >/dev/null
+      page=$(getconf PAGESIZE)
+      truncate -s "$size" "$image.new"; mkfs.btrfs -q -m single -n $((page > ${String(NODE_BYTES)} ? page : ${String(NODE_BYTES)})) "$image.new" >/dev/null
       sync "$image.new"; mv "$image.new" "$image"; sync "$folder"
     fi
     mount -t btrfs -o loop,noatime,nodev,discard=async "$image" ${POOL}
+    # Otherwise each block is cached twice. Some disks refuse it.
+    losetup --direct-io=on "$(findmnt -nvo SOURCE ${POOL})" 2>/dev/null || :
     # A power cut may have interrupted its growth.
     btrfs filesystem resize max ${POOL} >/dev/null || :
   fi
