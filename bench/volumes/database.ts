@@ -18,6 +18,8 @@ export interface Engine {
   readonly words: (volumeOptions: string) => readonly string[];
   /** Begins each session, and prints nothing. SQLite opens its files only then, so a health check's connection writes nothing. */
   readonly prelude: string;
+  /** The time for that. While a container starts, Podman accepts connections to its port and never answers them. */
+  readonly greetingMs: number;
   /** Prints `ok` for an intact database. */
   readonly check: string;
 }
@@ -30,6 +32,7 @@ export const SQLITE: Engine = {
     ...['sqlite3', '-bail', '-cmd', '.timeout 5000', 'data/db'],
   ],
   prelude: 'pragma synchronous=full;',
+  greetingMs: RESPONSE_MS,
   check: 'pragma integrity_check;',
 };
 
@@ -41,6 +44,7 @@ export const POSTGRES: Engine = {
     ...['--env', 'POSTGRES_PASSWORD=bench', '--', 'sh', '-c', `nc -ll -p ${POSTGRES_PORT} -e psql -qAtX -v ON_ERROR_STOP=1 & exec postgres`],
   ],
   prelude: '',
+  greetingMs: 1_500,
   check: `create extension if not exists amcheck;
     select 'ok' from bt_index_check('commits_pkey', true) where not exists (select from verify_heapam('commits'));`,
 };
@@ -57,14 +61,15 @@ class Session {
     this.#lines = lines[Symbol.asyncIterator]();
   }
 
-  static async open({ port, prelude }: Engine, { address }: Host): Promise<Session> {
+  static async open({ port, prelude, greetingMs }: Engine, { address }: Host): Promise<Session> {
     const socket = connect({ host: address, port, noDelay: true });
     await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).catch((error: unknown) => {
       socket.destroy();
       throw error;
     });
-    socket.write(`${prelude}\n`);
-    return new Session(socket);
+    const session = new Session(socket);
+    await session.query(prelude, greetingMs);
+    return session;
   }
 
   /** The server ends the session at the first error. */
