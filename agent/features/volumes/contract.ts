@@ -41,7 +41,7 @@ export const imported = z.object({
 const report = z.object({
   snapshots,
   ageMs,
-  isHolderDown: z.boolean().optional(),
+  missesHolder: z.boolean().optional(),
   /** The rest is from the holder. */
   activity: z.string().nullable(),
   failure: z.string().nullable(),

@@ -10,7 +10,7 @@ export interface Versioned {
 const leaseOf = ({ isPaused }: VolumeSet): number => (isPaused ? LIMITS.pausedLeaseMs : LIMITS.leaseMs);
 
 /** Otherwise a standby knows of every renewal: it is a promise of its own, or a write of the record. */
-export const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
+const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
 
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
 export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {

@@ -89,7 +89,7 @@ export class LocalVolumes {
     return {
       snapshots: set.copy.snapshots,
       ageMs: standby.ageMs,
-      isHolderDown: standby.isHolderDown,
+      missesHolder: holder === undefined && standby.missesHolder,
       activity: holder?.activity ?? null,
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),

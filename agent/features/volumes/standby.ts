@@ -4,7 +4,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { chooseSuccessor, type StandbyCopy } from './choices.ts';
 import { refused } from './errors.ts';
-import { isRenewedByReads, takenOver, withLoss } from './lease.ts';
+import { takenOver, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { canReplicate, memberOf, nameOf, reportOf } from './parts.ts';
@@ -37,9 +37,9 @@ export class Standby {
     return this.#failure === null && this.#matched?.epoch === this.#set.record.epoch ? Math.max(0, sinceBoot() - this.#matched.at) : null;
   }
 
-  /** By this node's own failure detector. */
-  get isHolderDown(): boolean {
-    return (memberOf(this.#set.parts, this.#set.record.holder)?.liveness ?? 'down') === 'down';
+  /** The holder is down, or has not called for a whole lease. */
+  get missesHolder(): boolean {
+    return this.#isHolderDown() || this.#set.lease.silenceMs(sinceBoot()) >= LIMITS.leaseMs;
   }
 
   renew(
@@ -80,7 +80,7 @@ export class Standby {
   async watch(): Promise<void> {
     const { record, lease, self } = this.#set;
     this.#set.applyLease();
-    if (record.standbys.includes(self) && !this.isHolderDown) this.#silentRevision = await this.#findSilence();
+    if (record.standbys.includes(self) && !this.#isHolderDown()) this.#silentRevision = await this.#findSilence();
     // A stream from a dead node stays open for a minute.
     if (this.#isHolderLost()) this.#receiving?.abort(new Error('the holder is unreachable'));
     if (record.standbys.includes(self) && !lease.isCurrent) await this.#set.read();
@@ -132,22 +132,30 @@ export class Standby {
 
   #isHolderLost(): boolean {
     const { value, revision } = this.#set.entry;
-    return this.#brokenEpoch === value.epoch || this.#silentRevision === revision || this.isHolderDown;
+    return this.#brokenEpoch === value.epoch || this.#silentRevision === revision || this.#isHolderDown();
+  }
+
+  #isHolderDown(): boolean {
+    return (memberOf(this.#set.parts, this.#set.record.holder)?.liveness ?? 'down') === 'down';
   }
 
   /**
-   * The failure detector of a node that has just returned or stalled can take a minute, and the copy would then be too old. A holder that
-   * does not respond is therefore also lost once its lease has certainly ended, or another standby finds it down.
+   * The failure detector of a node that has just returned or stalled can take a minute, and the copy would then be too old. A silent
+   * holder is therefore also lost once its lease has certainly ended, or another standby misses it too.
    */
   async #findSilence(): Promise<number | undefined> {
-    const { parts, service, lease, record, self } = this.#set;
-    if (record.isPinned || record.isPaused || lease.silenceMs(sinceBoot()) < LIMITS.leaseMs - LIMITS.responseMsMax) return undefined;
-    const asked = [record.holder, ...record.standbys.filter((node) => node !== self)];
-    const [ofHolder, ...others] = await Promise.all(asked.map((node) => reportOf(parts, node, service)));
-    if (ofHolder !== undefined) return undefined;
-    const { value, revision } = await this.#set.read();
-    const isLost = !isRenewedByReads(value) || others.some((report) => report?.isHolderDown === true);
-    return isLost && lease.silenceMs(sinceBoot()) >= LIMITS.leaseMs ? revision : undefined;
+    const { parts, service, lease, entry, self } = this.#set;
+    const { holder, standbys, isPinned, isPaused, isDegraded } = entry.value;
+    const isSilentFor = (ms: number): boolean => lease.silenceMs(sinceBoot()) >= ms;
+    if (isPinned || isPaused || !isSilentFor(LIMITS.roundMs + LIMITS.promiseMsMax)) return undefined;
+    if (isDegraded) {
+      const reports = await Promise.all(standbys.filter((node) => node !== self).map((node) => reportOf(parts, node, service)));
+      return reports.some((report) => report?.missesHolder === true) && isSilentFor(LIMITS.roundMs) ? entry.revision : undefined;
+    }
+    if (!isSilentFor(LIMITS.leaseMs - LIMITS.responseMsMax) || (await reportOf(parts, holder, service)) !== undefined) return undefined;
+    // A holder that still has a quorum would have marked the record as degraded, which ends the silence.
+    await this.#set.read();
+    return isSilentFor(LIMITS.leaseMs) ? entry.revision : undefined;
   }
 
   /** A copy must not fill the disk that this node's own services write to. */
