@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '#test/lan/lab/host/host.ts';
 
-const [SQLITE_PORT, POSTGRES_PORT] = [7000, 7001];
+const POSTGRES_PORT = 7001;
 const COMMIT_EVERY_MS = 100;
 const RETRY_MS = 200;
 const RESPONSE_MS = 5_000;
@@ -24,17 +24,19 @@ export interface Engine {
   readonly check: string;
 }
 
-export const SQLITE: Engine = {
+export const sqliteOn = (port: number): Engine => ({
   name: 'SQLite',
-  port: SQLITE_PORT,
+  port,
   words: (options) => [
-    ...['--volume', `data${options}`, '--port', String(SQLITE_PORT), '--', 'busybox', 'nc', '-ll', '-p', String(SQLITE_PORT), '-e'],
+    ...['--volume', `data${options}`, '--port', String(port), '--', 'busybox', 'nc', '-ll', '-p', String(port), '-e'],
     ...['sqlite3', '-bail', '-cmd', '.timeout 5000', 'data/db'],
   ],
   prelude: 'pragma synchronous=full;',
   greetingMs: RESPONSE_MS,
   check: 'pragma integrity_check;',
-};
+});
+
+export const SQLITE = sqliteOn(7000);
 
 export const POSTGRES: Engine = {
   name: 'PostgreSQL',

@@ -1,6 +1,6 @@
-/** Inside the lab: `size.ts SMALL LARGE`, in MB. Moves an SQLite database of the first size, and replicates one change at both sizes. */
+/** Inside the lab: `size.ts SMALL LARGE`, in MB. Moves the small SQLite database, and replicates one change in both, in turns. */
 import { median } from '#bench/statistics.ts';
-import { Client, query, SQLITE } from './database.ts';
+import { Client, type Engine, query, SQLITE, sqliteOn } from './database.ts';
 import type { SizeFigures } from './figures.ts';
 import { say, Stage } from './stage.ts';
 
@@ -11,23 +11,40 @@ const SAMPLES = 9;
 const POLL_MS = 10;
 const MOVES = 5;
 
+interface Database {
+  readonly service: string;
+  readonly engine: Engine;
+  readonly megabytes: number;
+}
+
 await Stage.run(['a', 'b'], 'machine', async (stage): Promise<SizeFigures> => {
-  await stage.startDatabase('db', SQLITE, ['a', 'b']);
-  await query(SQLITE, await stage.holderOf('db'), 'create table rows (id integer primary key, content blob);');
-  await grow(stage, small);
+  const smaller: Database = { service: 'db', engine: SQLITE, megabytes: small };
+  const larger: Database = { service: 'large', engine: sqliteOn(7002), megabytes: large };
+  await create(stage, smaller);
   const pausesMs = await move(stage);
-  const smallMs = await replicate(stage, small);
   say(`pauses: ${pausesMs.join(', ')} ms`);
-  await grow(stage, large - small);
-  return { small, large, pausesMs, smallMs, largeMs: await replicate(stage, large) };
+  await create(stage, larger);
+  // Both must have the same holder.
+  await stage.move('db', (await stage.holderOf('large')).name);
+  await stage.until('db answers', async () => query(SQLITE, await stage.holderOf('db'), ''));
+  const samples: (readonly [number, number])[] = [];
+  while (samples.length <= SAMPLES) {
+    samples.push([await replicate(stage, smaller), await replicate(stage, larger)]);
+    say(`replicated in ${samples.at(-1)?.map(Math.round).join(' and ')} ms`);
+  }
+  // The first also deletes the snapshots that were taken while the databases grew.
+  samples.shift();
+  return { small, large, pausesMs, smallMs: median(samples.map(([ms]) => ms)), largeMs: median(samples.map(([, ms]) => ms)) };
 });
 
-async function grow(stage: Stage, megabytes: number): Promise<void> {
-  const insert = `insert into rows select null, zeroblob(${ROW_BYTES}) from generate_series(1, ${megabytes * ROWS_PER_MB});`;
-  // Without a journal, the data is written once.
-  await query(SQLITE, await stage.holderOf('db'), `pragma journal_mode=off;\n${insert}\npragma journal_mode=wal;`);
-  say(`${megabytes} MB are added`);
-  await stage.replicated('db');
+async function create(stage: Stage, { service, engine, megabytes }: Database): Promise<void> {
+  await stage.startDatabase(service, engine, ['a', 'b']);
+  const fill = `create table rows (id integer primary key, content blob);
+    insert into rows select null, zeroblob(${ROW_BYTES}) from generate_series(1, ${megabytes * ROWS_PER_MB});`;
+  // The write-ahead log would write the data twice.
+  await query(engine, await stage.holderOf(service), `pragma journal_mode=memory;\n${fill}\npragma journal_mode=wal;`);
+  say(`${megabytes} MB are written`);
+  await stage.replicated(service);
   say('the standby has them');
 }
 
@@ -52,21 +69,14 @@ async function move(stage: Stage): Promise<number[]> {
 }
 
 /** From the start of a snapshot until the standby has it, which is the copy's age at that moment. The wait for the next round does not count. */
-async function replicate(stage: Stage, megabytes: number): Promise<number> {
-  const holder = await stage.holderOf('db');
+async function replicate(stage: Stage, { service, engine, megabytes }: Database): Promise<number> {
   const ids = Array.from({ length: ROWS_PER_MB }, (_, index) => (index + 1) * megabytes).join();
-  const samples: number[] = [];
-  while (samples.length <= SAMPLES) {
-    await query(SQLITE, holder, `update rows set content = randomblob(${ROW_BYTES}) where id in (${ids});`);
-    const changedAt = performance.now();
-    const ageIfNewer = async (): Promise<number | false> => {
-      const waitedMs = performance.now() - changedAt;
-      const ageMs = (await stage.viewOf('db')).copies[0]?.ageMs ?? Infinity;
-      return ageMs < waitedMs && ageMs;
-    };
-    samples.push(await stage.until('the standby has the change', ageIfNewer, POLL_MS));
-  }
-  say(`at ${megabytes} MB: ${samples.map(Math.round).join(', ')} ms`);
-  // The first also deletes the snapshots that were taken while the database grew.
-  return median(samples.slice(1));
+  await query(engine, await stage.holderOf(service), `update rows set content = randomblob(${ROW_BYTES}) where id in (${ids});`);
+  const changedAt = performance.now();
+  const ageIfNewer = async (): Promise<number | false> => {
+    const waitedMs = performance.now() - changedAt;
+    const ageMs = (await stage.viewOf(service)).copies[0]?.ageMs ?? Infinity;
+    return ageMs < waitedMs && ageMs;
+  };
+  return stage.until('the standby has the change', ageIfNewer, POLL_MS);
 }

@@ -14,7 +14,7 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 import { type Engine, query, SQLITE } from './database.ts';
 
 export const DISK = '/mnt/disk';
-const WAIT_MS_MAX = 240_000;
+const WAIT_MS_MAX = 480_000;
 
 /** `machine`: a folder on this machine's disk. `counted`: an ext4 of its own, whose writes can be counted. `memory`: the lab's tmpfs. */
 type Disks = 'counted' | 'machine' | 'memory';
@@ -82,7 +82,7 @@ export class Stage {
     if (code !== 0) say(stderr);
     const table = "create table if not exists commits (id integer primary key, note text); insert into commits values (0, '') on conflict do nothing;";
     await this.until(`${service} answers`, async () =>
-      query(engine, await this.holderOf(service), engine === SQLITE ? `pragma journal_mode=wal; ${table}` : table),
+      query(engine, await this.holderOf(service), engine.name === SQLITE.name ? `pragma journal_mode=wal; ${table}` : table),
     );
     await this.until(`${service} has its standbys`, async () => (await this.viewOf(service)).copies.length === names.length - 1);
     await this.replicated(service);

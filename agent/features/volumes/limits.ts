@@ -25,6 +25,8 @@ export const VOLUME_LIMITS = {
   holdMs: MINUTE,
   /** A new holder waits this much longer than the lease, for the kill and for clocks that differ in rate. */
   fenceMarginMs: 2 * SECOND,
+  /** Added to a stated loss, because the holder's report of a copy's age takes time to arrive. */
+  transitMs: SECOND,
   /** A standby takes over by itself only if its copy is at most this old. */
   takeoverAgeMsMax: MINUTE,
   /** A call to another node fails after this time. */

@@ -120,7 +120,7 @@ export class Standby {
           `If that node is gone for good, run \`robonet node forget ${holder}\` first.`,
         );
       const { wall } = parts.platform.clock.now();
-      const ageMs = this.ageMs ?? Math.max(0, wall - newest.at);
+      const ageMs = this.ageMs === null ? Math.max(0, wall - newest.at) : this.ageMs + LIMITS.transitMs;
       const next = takenOver(value, self, newest.id);
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
