@@ -1,6 +1,6 @@
 /** Compares what API methods return in tests with the schemas that docs/reference/openapi.json publishes. The agent itself never checks outputs. */
 import * as z from 'zod';
-import type { Feature } from '#agent/platform/feature.ts';
+import type { Feature, Platform } from '#agent/platform/feature.ts';
 import { apiMethods, outputSettings } from '#scripts/documents/api-schemas.ts';
 
 /** For each method and test file, so that polling stays cheap. */
@@ -20,12 +20,16 @@ function mismatchOf(method: string, output: unknown): string | undefined {
 }
 
 /** Observes a handler's result without changing its value or how it is cancelled. */
-function observed(result, see: (output: unknown) => void) {
+function observed(result: unknown, see: (output: unknown) => void): unknown {
   if (result instanceof Promise) result.then(see, () => undefined);
-  else if (result?.[Symbol.asyncIterator] === undefined) see(result);
+  else if (!(Symbol.asyncIterator in Object(result))) see(result);
   else {
-    const items = result[Symbol.asyncIterator]();
-    const next = () => observed(items.next(), ({ done, value }) => done || see(value));
+    const items = (result as AsyncIterable<unknown>)[Symbol.asyncIterator]();
+    const seeItem = (item: unknown): void => {
+      const { done, value } = item as IteratorResult<unknown, unknown>;
+      if (done !== true) see(value);
+    };
+    const next = () => observed(items.next(), seeItem);
     return { [Symbol.asyncIterator]: () => ({ next, return: items.return?.bind(items), throw: items.throw?.bind(items) }) };
   }
   return result;
@@ -34,18 +38,18 @@ function observed(result, see: (output: unknown) => void) {
 export function withCheckedOutputs(feature: Feature, mismatches: Set<string>): Feature {
   const { service: load } = feature;
   if (load === undefined) return feature;
-  const checked = ([method, handler]) => {
+  const checked = ([method, handler]: [string, (input: never, context: never) => unknown]) => {
     const see = (output: unknown) => {
       const mismatch = mismatchOf(method, output);
       if (mismatch !== undefined) mismatches.add(mismatch);
     };
-    return [method, (input, context) => observed(handler(input, context), see)];
+    return [method, (input: never, context: unknown) => observed(handler(input, context as never), see)] as const;
   };
   return {
     ...feature,
     service: async () => {
       const module = await load();
-      const start = async (platform) => {
+      const start = async (platform: Platform) => {
         const service = await module.start(platform);
         return Object.assign(service, { api: Object.fromEntries(Object.entries(service.api ?? {}).map(checked)) });
       };
