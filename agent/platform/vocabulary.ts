@@ -163,7 +163,7 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
     context: FrameContext,
   ): Answer | Promise<Answer>;
   /** A fault of the method that answers the question. */
-  readonly ifFault?: { readonly code: string; answer(slots: FrameValues<Slots>): Answer };
+  readonly ifFault?: { readonly code: string; answer(slots: FrameValues<Slots>, context: AnswerContext): Answer | Promise<Answer> };
 } & NoInfer<
     (Api[Method] extends { risk: 'read' } ? { readonly verbs?: never } : { readonly verbs: string }) &
       (Method extends StreamingMethod ? { readonly isStream: true } : { readonly isStream?: never })
@@ -179,7 +179,7 @@ export interface AnyFrame extends FrameWords {
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: FrameContext): Answer | Promise<Answer>;
-  readonly ifFault?: { readonly code: string; answer(slots: Readonly<Record<string, unknown>>): Answer };
+  readonly ifFault?: { readonly code: string; answer(slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer> };
 }
 
 /** Checks a frame against its method's contract. */

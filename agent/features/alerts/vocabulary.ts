@@ -15,6 +15,7 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS } from './limits.ts';
+import { conditionText } from './rules.ts';
 import { stateOf } from './state-words.ts';
 
 const ALERT: NameType = {
@@ -41,8 +42,8 @@ function kindsOf({ severity, state, acknowledgedBy }: AlertView): readonly strin
   return [severity, state, acknowledgedBy === null ? 'unacknowledged' : 'acknowledged'];
 }
 
-function conditionOf({ when, problem }: OutputOf<Api['alerts.rules']>['rules'][number]): string | null {
-  return when === undefined ? (problem ?? null) : `${when.metric} ${when.operator} ${String(when.threshold)}`;
+function conditionOf(rule: OutputOf<Api['alerts.rules']>['rules'][number]): string {
+  return conditionText(rule) + (rule.forMs === 0 ? '' : `, for ${formatDuration(rule.forMs)}`);
 }
 
 function alertsAnswer(
@@ -176,7 +177,7 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: ({ rules }, { rule }) => {
         const found = rules.find(({ name }) => name === rule);
-        return { text: found === undefined ? `There is no rule ${rule}.` : `${rule} (${found.severity}) fires on: ${conditionOf(found) ?? 'unknown'}.` };
+        return { text: found === undefined ? `There is no rule ${rule}.` : `${rule} (${found.severity}) fires on: ${conditionOf(found)}.` };
       },
     }),
     frame({
@@ -189,11 +190,11 @@ export const vocabulary: Vocabulary = {
       ],
       also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned',
       input: () => ({}),
-      answer: ({ rules, receivers }) => ({
+      answer: ({ rules, receivers, unsetSecrets = [] }) => ({
         text: `${listing(
           'alert rule',
           rules.map(({ name }) => name),
-        )} ${listing('receiver', receivers)}`,
+        )} ${listing('receiver', receivers)}${unsetSecrets.length === 0 ? '' : ` A receiver needs a secret that is not set: ${listOf(unsetSecrets)}.`}`,
         rows: rules.map((rule) => ({ rule: rule.name, when: conditionOf(rule), severity: rule.severity })),
       }),
     }),

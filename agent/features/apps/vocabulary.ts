@@ -1,11 +1,13 @@
 /** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
 import type { ServiceView } from '#agent/features/services/contract.ts';
+import { stateWord, stoppedServices } from '#agent/features/services/state-words.ts';
 import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
   type Answer,
+  type AnswerContext,
   commandFrame,
   frame,
   LOG_TROUBLE,
@@ -30,19 +32,21 @@ const CONTAINER: NameType = {
 const app = { type: APP, isRequired: true } as const;
 const container = { type: CONTAINER, isRequired: true } as const;
 
-function overview(all: readonly ServiceView[], { node }: { readonly node: string | undefined }): Answer {
+async function overview(all: readonly ServiceView[], { node }: { readonly node: string | undefined }, { api }: AnswerContext): Promise<Answer> {
+  const stopped = node === undefined ? await stoppedServices(api) : [];
   const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
   const [apps, others] = [services.filter(isApp), services.filter((service) => !isApp(service))];
-  const withState = ({ name, state }: ServiceView): string => `${name} (${state})`;
+  const withState = (service: ServiceView): string => `${service.name} (${stateWord(service)})`;
   const rest = others.length === 0 ? '' : ` Services without containers: ${listOf(others.map(withState))}.`;
   return {
     text:
       (node === undefined ? '' : `On ${node}: `) +
-      listing('app', apps.toSorted((a, b) => Number(a.state === 'healthy') - Number(b.state === 'healthy')).map(withState)) +
-      rest,
+      listing('app', apps.toSorted((a, b) => Number(stateWord(a) === 'healthy') - Number(stateWord(b) === 'healthy')).map(withState)) +
+      rest +
+      (stopped.length === 0 ? '' : ` Stopped apps and services: ${listOf(stopped)}.`),
     rows: apps.map((one) => ({
       app: one.name,
-      state: one.state,
+      state: stateWord(one),
       nodes: one.replicas.map(({ node }) => node).join(', '),
       containers: containersOf(one).join(', '),
       link: one.links?.[0] ?? null,

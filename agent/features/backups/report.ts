@@ -22,6 +22,10 @@ export function shellWord(text: string): string {
   return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
+export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boolean {
+  return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
+}
+
 export function problemOf(backup: Destination, now: Millis): Problem | undefined {
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const [what, last] = [`the backup to ${path} on ${host}`, `last good run: ${lastGoodText(backup, now)}`];
@@ -36,7 +40,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       schedule === null ? `If that backup is no longer used, run \`${command} --off\`.` : `It is retried within an hour, or at once with \`${command}\`.`;
     return { ...base, code: 'BACKUP_FAILED', text: `${what} failed: ${lastFailure.cause} (${last})`, next: `On ${host}: ${lastFailure.next} ${more}` };
   }
-  if (schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE)
+  if (isOverdue(backup, now))
     return {
       ...base,
       code: 'BACKUP_OVERDUE',

@@ -18,6 +18,7 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Destination } from './contract.ts';
+import { isOverdue, problemOf } from './report.ts';
 
 const FOLDER: NameType = { nouns: 'folder, directory, disk, usb disk, drive, usb drive', list: () => Promise.resolve([]), unlisted: /^\/./ };
 const SCHEDULED: NameType = {
@@ -41,11 +42,13 @@ async function workflowSentences(api: ApiCaller): Promise<readonly string[]> {
 
 async function overview(backups: readonly Destination[], { api, now }: AnswerContext): Promise<Answer> {
   const failedFirst = backups.toSorted((a, b) => Number(a.lastFailure === null) - Number(b.lastFailure === null));
-  const sentences = failedFirst.map(({ host, path, schedule, lastGood, lastFailure }) => {
+  const sentences = failedFirst.map((backup) => {
+    const { host, path, schedule, lastGood, lastFailure } = backup;
+    const problem = problemOf(backup, now);
     const good = lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)} (${formatBytes(lastGood.bytes)})`;
     const faults = [
       ...(lastFailure === null ? [] : [`failed on ${momentWords(lastFailure.at)} (${lastFailure.cause})`]),
-      ...(schedule !== null && now - Math.max(lastGood?.at ?? 0, schedule.since) > 2 * schedule.everyMs ? ['is overdue'] : []),
+      ...(isOverdue(backup, now) ? ['is overdue'] : []),
       ...(lastGood !== null && (lastGood.wasEmptied || lastGood.lostGenerations + lastGood.lostVersions > 0) ? ['has lost older data'] : []),
     ];
     const timing =
@@ -54,7 +57,7 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
         : schedule.ended === null
           ? `It runs every ${formatDuration(schedule.everyMs)}`
           : `Its schedule has ended: ${schedule.ended}`;
-    return `The store's backup in ${path} on ${host} ${listOf([...faults, good])}. ${timing}.`;
+    return `The store's backup in ${path} on ${host} ${listOf([...faults, good])}. ${timing}.${problem?.code === 'BACKUP_DAMAGED' ? ` Warning: ${problem.text}.` : ''}`;
   });
   return {
     text: [

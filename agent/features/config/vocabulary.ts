@@ -77,7 +77,10 @@ const changed = ({ change }: { readonly change: { readonly version: number } | n
 function valueAnswer({ nodes, unreachable }: OutputOf<Api['config.get']>, key: string): Answer {
   const rows = nodes.flatMap(({ node, settings }) => settings.map((one) => ({ node, key: one.key, value: shown(one.value), from: one.source })));
   const values = [...Map.groupBy(rows, ({ value }) => value)].map(([value, group]) => `${value} on ${listOf(group.map(({ node }) => node))}`);
-  return { text: `${key} is ${values.join('; ') || 'unknown'}.${unknownFor(unreachable)}`, rows };
+  const conflicts = nodes.flatMap(({ node, settings }) =>
+    settings.flatMap(({ conflict }) => (conflict === null ? [] : [` Conflict on ${node}: ${conflict}.`])),
+  );
+  return { text: `${key} is ${values.join('; ') || 'unknown'}.${conflicts.join('')}${unknownFor(unreachable)}`, rows };
 }
 
 function historyAnswer(changes: readonly ChangeView[], { key, range }: { readonly key?: string; readonly range: TimeRange | undefined }): Answer {

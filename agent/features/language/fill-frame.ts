@@ -209,7 +209,7 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
         });
     }
     const isSkippable = isOwn || slots.some(({ markers }) => markers.has(key)) || (fillers.has(key) && !isMeant(gram, at, search));
-    if (!isChange && isSkippable && !negatesValue(gram, said)) moves.push({ next, score: 0, bits: 0 });
+    if (!isChange && isSkippable && !negatesValue(gram, said) && !contradictsRollback(gram, at, search)) moves.push({ next, score: 0, bits: 0 });
   }
   return moves;
 }
@@ -229,6 +229,13 @@ function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
   return (
     /^(not|no|without)$/.test(text) && (lexicon.isName(after) || UNLISTED.test(after) || /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after))
   );
+}
+
+/** "Roll back the new version" names what is undone, but no rollback leads "to the new version". */
+function contradictsRollback({ text, next }: Gram, at: number, { compiled: { verbs }, said: { grams } }: Search): boolean {
+  if (grams[at - 1]?.[0]?.text !== 'to' || !(verbs.has('roll back') || verbs.has('undo'))) return false;
+  const isEarlier = grams.slice(next).some(([word]) => /^(good|working|worked|healthy|stable)$/.test(word?.text ?? ''));
+  return /^(new|latest|recent|most recent|bad|broken|failed|faulty)\b/.test(text) && !isEarlier;
 }
 
 /** A phrase counts for more than a name and a noun, so "the last backup" is not the workflow "backup". */

@@ -15,7 +15,7 @@ export async function answerOfFrame(
   context: AnswerContext,
 ): Promise<Answer> {
   const { frame } = compiled;
-  if (frame.ifFault !== undefined && isFault(output)) return frame.ifFault.answer(slots);
+  if (frame.ifFault !== undefined && isFault(output)) return frame.ifFault.answer(slots, context);
   if (compiled.verbs.size > 0) return frame.answer(output, slots, { ...context, past: undefined });
   const read = new Set<string | symbol>();
   const watched = new Proxy(slots, {

@@ -5,6 +5,8 @@ import { describe, expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
 import { caveatsOf } from '#agent/features/logs/period.ts';
 import { timelineAnswer } from '#agent/features/logs/timeline-answer.ts';
+import { errors as objectErrors } from '#agent/features/objects/engine/errors.ts';
+import { callWords } from '#agent/features/plans/graph.ts';
 import { pastAnswer } from '#agent/features/services/past-answer.ts';
 import { errors as workflowErrors } from '#agent/features/workflows/errors.ts';
 import { troubleIn } from '#agent/platform/answers.ts';
@@ -51,6 +53,9 @@ test('an order that is restated shows the sentence that will run, and has no pla
     message: expect.stringContaining('cannot be read now'),
   });
 });
+
+test('a plan shows no value that was not given', async () =>
+  expect(callWords((await readOnNamedMesh('silence nas alerts for 1 hour')).graph[0])).toBe('alerts silence (node: nas, forMs: 3600000)'));
 
 test('a correction may change only what the answer is about', async () => {
   expect((await readOnNamedMesh('no, I meant the laptop', 'what services run on nas')).sentence).toBe('what services run on laptop');
@@ -137,7 +142,7 @@ describe('an answer', () => {
   );
 
   test('says that a source knows only the present, or that it ignores a value', async () => {
-    const outputs = { 'sentinel.explain': { name: 'nas', stage: 'normal' }, 'objects.retention': { keepMs: 1_000, folders: [] } };
+    const outputs = { 'sentinel.explain': { name: 'nas', stage: 'normal', notices: [] }, 'objects.retention': { keepMs: 1_000, folders: [] } };
     expect(await answerTo('was nas quarantined', outputs)).toMatch(/^The past is unknown/);
     expect(await answerTo('is nas quarantined', outputs)).toMatch(/^nas behaves/);
     expect(await answerTo('how long are old versions kept in docs', outputs)).toMatch(/^This is not limited to "docs"/);
@@ -217,6 +222,49 @@ describe('an answer', () => {
     expect(await removing(versions)).toMatch(/^Nothing was deleted: docs.2025 is a folder/);
     expect(await removing([])).toBe('docs/2025 does not exist.');
   });
+
+  test('says where a deleted file or a nested folder is', async () => {
+    const versions = [
+      { name: 'docs/2025/a.txt', deleted: false, author: 'ada', storedAt: NOW, size: 7, copies: 1 },
+      { name: 'docs/old.txt', deleted: true, author: 'bo', storedAt: NOW, size: 0 },
+    ];
+    const outputs = { versions, 'objects.where': new Fault(objectErrors['RN-OBJECT-001'], 'there is no object') };
+    expect(await answerTo('is docs/old.txt still there?', outputs)).toMatch(/^docs.old.txt is no longer in the store\..*deleted by bo/);
+    expect(await answerTo('where is docs/2025', outputs)).toMatch(/^The folder docs.2025 has 1 object.*1 copy – at risk/);
+    expect(await answerTo('where is docs/new.txt', outputs)).toMatch(/^The store has no version/);
+  });
+
+  const idle = [{ name: 'web', state: 'healthy', spec: { replicas: 0 }, replicas: [] }];
+  const replicas = [{ node: 'nas', state: 'healthy', restarts: 5, detail: null }];
+  const copies = [{ node: 'b', isOnline: true, ageMs: null, snapshotAt: null }];
+  const loss = { node: 'b', since: NOW, maxMs: 9_000 };
+  const disks = [{ name: 'nas', state: 'offline', usedBytes: 0, freeBytes: 0 }];
+  const store = { objects: 0, bytes: 0, copiesWanted: 3, copiesNow: 1, settled: true, conflicts: 0, nodes: disks };
+
+  test.each([
+    ['is web running', 'services.list', idle, /^web is scaled to 0, so it is not running/],
+    ['are all services ok', 'services.list', idle, /^web is scaled to 0/],
+    ['which apps are running', 'services.list', idle, /web \(scaled to 0\)\. Stopped apps and services: blog/],
+    ['is web running', 'services.list', [{ ...idle[0], spec: { replicas: 1 }, replicas }], /at least 5 restarts.*can fall when an agent restarts/],
+    [
+      'list the volumes',
+      'volumes.list',
+      [{ service: 'wiki', state: 'ready', detail: null, pinned: null, copies, loss }],
+      /no copy yet.*wiki lost up to 9 seconds/,
+    ],
+    ['is my data safe', 'objects.status', store, /New writes are refused.*nas \(offline\)/],
+    ['is nas drained', 'drain-view', { name: 'nas', stage: 'cut-short' }, /^nas went offline before it was safe/],
+    ['is nas quarantined', 'sentinel.explain', { name: 'nas', stage: 'quarantine', finding: null, next: 'release', notices: [] }, /^nas is quarantined/],
+    [
+      'sentinel status',
+      'sentinel.status',
+      { mode: 'enforce', doubt: null, peers: [{ stage: 'normal', notices: ['nas read files'] }] },
+      /no peer\. nas read files/,
+    ],
+    ['run the doctor', 'doctor', { findings: [{ level: 'warning', subject: 'nas', text: 'slow', next: null }] }, /^1 finding: nas: slow/],
+  ])('to "%s" agrees with the command for %s', async (said, method, output, text) =>
+    expect(await answerTo(said, { [method]: output, 'services.history': [{ name: 'blog', action: 'stopped' }] })).toMatch(text),
+  );
 
   test('says that an alert is silenced or acknowledged', async () => {
     const alerts = [
@@ -305,6 +353,25 @@ describe('an outage', () => {
     const start = { at: NOW + 110_000, node: 'nas', code: 'NODE_STARTED', level: 'info', text: 'started' };
     expect(ask({ lines: [start] }, 'a')).toMatch(/^The agent started without a recorded outage: nas on/);
     expect(ask({ lines: [...lines, start] }, 'a')).not.toContain('started');
+  });
+
+  test('does not precede the start of a new node', () => {
+    const at = (seconds, code) => ({ at: NOW + seconds * 1_000, node: 'nas', code, level: 'info', text: '' });
+    const installation = [at(0, 'NODE_STARTED'), at(5, 'JOINED')];
+    expect(ask({ lines: installation }, 'a')).toBe('No outage is recorded today.');
+    expect(ask({ lines: [...installation, at(20, 'NODE_STARTED')] }, 'a')).toMatch(/^The agent started without/);
+  });
+
+  test('is no warning for the node that only saw it', () => {
+    const flapping = { at: NOW, node: 'a', code: 'MEMBER_UNSTABLE', level: 'warning', text: 'nas is flapping' };
+    const about = (node) =>
+      timelineAnswer(
+        { lines: [flapping], truncated: false, unreachable: [] },
+        { nodes: [node], range: rangeOf('today', NOW), self: 'a', isAboutOutages: true },
+        { earlier: [], members: [], problems: [] },
+      ).text;
+    expect(about('a')).toBe('No outage is recorded for a today.');
+    expect(about('nas')).toContain('1 warning');
   });
 
   test('comes after what was asked', () => {

@@ -45,6 +45,22 @@ interface Background {
 
 const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
 
+/** An event about a member, or an alert, does not concern the node that only recorded it. */
+function concerns(line: Line, node: string, members: Background['members']): boolean {
+  const [text, code] = [textOf(line), line.code ?? ''];
+  const isNamed = (name: string): boolean => new RegExp(`(?<![\\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}(?![\\w-])`).test(text);
+  if (code.startsWith('MEMBER_')) return text.startsWith(`${node} `);
+  if (isNamed(node)) return true;
+  return line.node === node && !members.some(({ name }) => (code.startsWith('ALERT_') ? isNamed(name) : text.startsWith(`${name} `)));
+}
+
+/** A start before the node became a member, or its first one just after, follows no outage. */
+function isInstallation(start: Line, known: readonly Line[]): boolean {
+  const own = known.filter(({ node }) => node === start.node);
+  const joinedAt = own.find(({ code }) => code === 'JOINED' || code === 'MESH_FOUNDED')?.at ?? -Infinity;
+  return joinedAt >= start.at - (own.find(({ code }) => code === 'NODE_STARTED') === start ? START_MS : 0);
+}
+
 /** A node that was cut off reports all others as down. The larger side is believed, and between equal sides that of `self`. */
 export function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
   const outages: Outage[] = [];
@@ -85,14 +101,17 @@ export function timelineAnswer(
     return member !== undefined && (isOver || !member.isOnline);
   };
   // Events are missing between the two lists if the later one is cut.
-  const outages = outagesOf(truncated ? all : [...earlier, ...all], self).filter((outage) => isAsked(outage.node) && reachesIn(outage));
+  const known = truncated ? all : [...earlier, ...all];
+  const outages = outagesOf(known, self).filter((outage) => isAsked(outage.node) && reachesIn(outage));
   const isUnlisted = (node: string, at: number): boolean =>
     isAsked(node) && !outages.some((outage) => outage.node === node && outage.from <= at && at <= (outage.to ?? Infinity) + START_MS);
   const offline = isOver ? [] : members.filter(({ name, isOnline }) => !isOnline && isUnlisted(name, Infinity)).map(({ name }) => name);
   // Nobody records an outage when all nodes lose power together.
-  const starts = all.filter(({ code, node, at }) => code === 'NODE_STARTED' && isUnlisted(node, at)).map(({ node, at }) => `${node} on ${momentWords(at)}`);
+  const starts = all
+    .filter((line) => line.code === 'NODE_STARTED' && isUnlisted(line.node, line.at) && !isInstallation(line, known))
+    .map(({ node, at }) => `${node} on ${momentWords(at)}`);
   const present = problems.filter((problem) => nodes === undefined || problem.nodes.some(isAsked)).map(({ text }) => text);
-  const lines = all.filter((line) => nodes?.some((node) => line.node === node || line.text.includes(node)) ?? true);
+  const lines = all.filter((line) => nodes?.some((node) => concerns(line, node, members)) ?? true);
   const isWarning = ({ level, code }: Line): boolean => code !== 'MEMBER_DOWN' && (level === 'warning' || level === 'error' || code === 'ALERT_FIRING');
   const warnings = mergeShared(lines.filter(isWarning)).map(({ line }) => line);
   const scope = `${nodes === undefined ? '' : ` for ${listOf(nodes)}`} ${truncated ? `since ${momentWords(all[0]?.at ?? range.from)}` : range.text}`;

@@ -6,7 +6,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { StoreStatus } from './contract.ts';
-import { counted, guarantee, redundancy, repairState, STATE_WORDS, summary } from './wording.ts';
+import { counted, guarantee, redundancy, refusalOfWrites, repairState, STATE_WORDS, summary } from './wording.ts';
 import { patient, progressLine } from './transfer.ts';
 
 const right = (heading: string): { heading: string; align: 'right' } => ({ heading, align: 'right' });
@@ -16,12 +16,11 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
   const store = await clientFor(invocation).call('objects.status', {}, patient(context));
   const { copiesNow, copiesWanted, conflicts, nodes } = store;
   output.document('store-status', store);
-  const isRefused = copiesNow < Math.min(2, copiesWanted);
   output.line(
     ...renderPairs([
       ['stored', summary(store)],
       ...spaceRows(store),
-      ['new writes', isRefused ? `refused: ${counted(copiesNow, 'node')} can take them` : redundancy({ copies: copiesNow, copiesWanted })],
+      ['new writes', refusalOfWrites(store) ?? redundancy({ copies: copiesNow, copiesWanted })],
       ['repair', printable(repairState(store))],
       ...(conflicts === 0 ? [] : [['conflicts', `${conflicts}; see \`robonet store conflicts\``] as const]),
     ]),

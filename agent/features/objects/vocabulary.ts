@@ -1,5 +1,5 @@
 /** Sentences about the object store. */
-import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor } from '#agent/platform/answers.ts';
+import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_STATE,
@@ -10,13 +10,14 @@ import {
   frame,
   LATEST_WORDS,
   type NameType,
+  restatedFrame,
   STATE_WORDS,
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Listing, ObjectInfo, ScrubReport, StoreStatus } from './contract.ts';
-import { redundancy, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
+import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
 /** The first page of names. Any other file is named by its path. */
 const FILE: NameType = {
@@ -63,7 +64,9 @@ function listInput({ folder = '' }: { readonly folder: string | undefined }): { 
   return { prefix: folder.replace(/([^/])$/, '$1/'), delimiter: '/' };
 }
 
-function listAnswer({ objects, folders, next }: Listing): Answer {
+function listAnswer({ objects: all, folders, next }: Listing): Answer {
+  // A folder's own marker is not part of its content.
+  const objects = all.filter(({ name }) => !name.endsWith('/'));
   const names = [...folders, ...objects.map((object) => object.name)];
   const [largest] = objects.length < 2 || next !== null ? [] : objects.toSorted((a, b) => b.size - a.size);
   const notes =
@@ -96,22 +99,43 @@ function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
   const deletion = current.find(({ deleted }) => deleted);
   const changes = current.filter((one) => one === current[0] || one === deletion).map(changeWords);
   const gone = deletion === undefined ? '' : `, and ${counted(current.length - kept.length, 'deleted object')}`;
+  const [weakest] = kept.toSorted((a, b) => a.copies - b.copies);
+  const copies = weakest === undefined ? '' : ` Lowest redundancy: ${redundancy(weakest)}.`;
   return {
-    text: `The folder ${folder} has ${counted(kept.length, 'object')} of ${size}${gone}. Most recently, ${listOf(changes)}.`,
+    text: `The folder ${folder} has ${counted(kept.length, 'object')} of ${size}${gone}. Most recently, ${listOf(changes)}.${copies}`,
     rows: current.map(versionRow),
   };
 }
 
-/** Deleted files and nested folders are in no list of names, so a folder, or a name without its folder, is looked for here. */
-async function versionsAnswer(exact: readonly ObjectInfo[], { name }: { readonly name: string }, { api }: AnswerContext): Promise<Answer> {
+/** Deleted files and nested folders are in no list of names, so a folder, or a name without its folder, is looked for here. A file's newest version is first. */
+async function lookUp(exact: readonly ObjectInfo[], name: string, { api }: AnswerContext): Promise<{ isFolder: boolean; versions: readonly ObjectInfo[] }> {
   const { prefix } = listInput({ folder: name });
   const inFolder: ObjectInfo[] = [];
   if (exact.length === 0 || name === prefix) for await (const one of api.stream('objects.versions', { name: prefix, isPrefix: true })) inFolder.push(one);
-  if (inFolder.length > 0) return folderAnswer(name, inFolder);
+  if (inFolder.length > 0) return { isFolder: true, versions: inFolder };
   const versions = [...exact];
   if (exact.length === 0)
     for await (const one of api.stream('objects.versions', { name: '', isPrefix: true })) if (one.name.endsWith(`/${name}`)) versions.push(one);
-  const [latest] = versions.sort((a, b) => b.storedAt - a.storedAt);
+  return { isFolder: false, versions: versions.sort((a, b) => b.storedAt - a.storedAt) };
+}
+
+/** Where a name is that no current object has. */
+async function absentAnswer({ name }: { readonly name: string }, context: AnswerContext): Promise<Answer> {
+  const { api } = context;
+  const { isFolder, versions } = await lookUp(await Array.fromAsync(api.stream('objects.versions', { name })), name, context);
+  if (isFolder) return folderAnswer(name, versions);
+  const present = versions.find((one) => !one.deleted && one === versions.find((other) => other.name === one.name));
+  if (present !== undefined) return whereAnswer(await api.call('objects.where', { name: present.name }));
+  return withLead(fileAnswer(name, versions), versions.length === 0 ? '' : `${name} is no longer in the store.`);
+}
+
+async function versionsAnswer(exact: readonly ObjectInfo[], { name }: { readonly name: string }, context: AnswerContext): Promise<Answer> {
+  const { isFolder, versions } = await lookUp(exact, name, context);
+  return isFolder ? folderAnswer(name, versions) : fileAnswer(name, versions);
+}
+
+function fileAnswer(name: string, versions: readonly ObjectInfo[]): Answer {
+  const [latest] = versions;
   if (latest === undefined) return { text: `The store has no version of ${name}. ${FORGOTTEN}` };
   const own = versions.filter((one) => one.name === latest.name);
   const deletion = latest.deleted ? undefined : own.find(({ deleted }) => deleted);
@@ -136,8 +160,16 @@ function scrubAnswer(reports: readonly ScrubReport[]): Answer {
 }
 
 function statusAnswer(status: StoreStatus): Answer {
+  const refusal = refusalOfWrites(status);
+  const disks = status.nodes.filter(({ state }) => state !== 'ok').map(({ name, state }) => `${name} (${DISK_WORDS[state]})`);
   return {
-    text: `The store has ${summary(status)}.`,
+    text: [
+      `The store has ${summary(status)}.`,
+      ...(refusal === undefined ? [] : [`New writes are ${refusal}.`]),
+      ...(disks.length === 0 ? [] : [`Disks that are not ok: ${listOf(disks)}.`]),
+      ...(status.settled ? [] : [`Repair: ${repairState(status)}.`]),
+      ...(status.conflicts === 0 ? [] : [`It has ${counted(status.conflicts, 'conflict')}.`]),
+    ].join(' '),
     rows: status.nodes.map(({ name, state, usedBytes, freeBytes }) => ({
       node: name,
       state: DISK_WORDS[state],
@@ -244,6 +276,7 @@ export const vocabulary: Vocabulary = {
         second, spare, more than one`,
       slots: { name },
       input: ({ name }) => ({ name }),
+      ifFault: { code: 'RN-OBJECT-001', answer: absentAnswer },
       answer: whereAnswer,
     }),
     frame({
@@ -254,6 +287,7 @@ export const vocabulary: Vocabulary = {
       also: STORE,
       slots: { name: { type: STORED_FILE, isRequired: true } },
       input: ({ name }) => ({ name }),
+      ifFault: { code: 'RN-OBJECT-001', answer: absentAnswer },
       answer: whereAnswer,
     }),
     frame({
@@ -345,6 +379,18 @@ export const vocabulary: Vocabulary = {
       slots: { name: { type: STORED_FILE, isRequired: true } },
       input: ({ name }) => ({ name }),
       answer: removed,
+    }),
+    restatedFrame({
+      method: 'objects.remove',
+      commands: ['store rm'],
+      examples: ['delete the stored folder {folder}'],
+      verbs: REMOVE,
+      also: `${STORE}, from, whole, entire`,
+      slots: { folder: { type: FOLDER, isRequired: true } },
+      restate: ({ folder }) => ({
+        sentences: () => Promise.resolve([]),
+        ifNone: `a sentence deletes only single files; \`robonet store rm -r ${folder}\` deletes a stored folder`,
+      }),
     }),
     frame({
       method: 'objects.scrub',

@@ -36,6 +36,10 @@ export function summary({ objects, bytes, copiesWanted, degraded, unavailable, c
   return `${size}, ${redundancy({ copies: copiesWanted, copiesWanted })}`;
 }
 
+export function refusalOfWrites({ copiesNow, copiesWanted }: StoreStatus): string | undefined {
+  return copiesNow < Math.min(2, copiesWanted) ? `refused: ${counted(copiesNow, 'node')} can take them` : undefined;
+}
+
 export function repairState({ settled, pendingBytes, waitingFor }: StoreStatus): string {
   if (settled) return 'idle';
   const left = pendingBytes > 0 ? `${formatBytes(pendingBytes)} left to copy` : 'checking';

@@ -81,7 +81,9 @@ export function graphId(graph: Graph): string {
 
 /** "workflows start (name: backup)". */
 export function callWords({ method, input }: Extract<Step, { readonly kind: 'call' }>): string {
-  const values = Object.entries(input ?? {}).map(([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}`);
+  const values = Object.entries(input ?? {})
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}`);
   return `${method.replace('.', ' ')}${values.length === 0 ? '' : ` (${values.join(', ')})`}`;
 }
 

@@ -141,7 +141,7 @@ export const vocabulary: Vocabulary = {
       answer: (authors) => ({
         text: listing(
           'plugin author',
-          authors.map(({ name, status }) => `${name} (${status})`),
+          authors.map(({ name, status }) => `${name} (${status === 'pinned' ? 'trusted' : status})`),
         ),
       }),
     }),

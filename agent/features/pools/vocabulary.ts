@@ -37,10 +37,15 @@ function paceOf(unfinished: number, workers: PoolView['workers']): string {
   return ` At ${perSecond.toFixed(1)} jobs a second, it needs about ${formatDuration(Math.ceil(unfinished / perSecond) * SECOND)}.`;
 }
 
+function unwellOf(workers: PoolView['workers']): string {
+  const unwell = workers.filter(({ state }) => state !== 'healthy').map(({ name, state }) => `${name} (${state})`);
+  return unwell.length === 0 ? '' : ` Workers not in full use: ${listOf(unwell)}.`;
+}
+
 function statusOf({ pools }: { readonly pools: readonly PoolView[] }): Answer {
   const sentences = pools.map(
     ({ name, jobs, workers }) =>
-      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')}${jobs.waiting === 0 ? '' : ` (${String(jobs.waiting)} waiting)`} and ${String(jobs.failed + jobs.parked)} failed.${jobs.succeeded === 0 ? '' : ` ${String(jobs.succeeded)} succeeded.`}${paceOf(jobs.waiting + jobs.running, workers)}`,
+      `Pool ${name} has ${counted(workers.length, 'worker')}, ${counted(jobs.waiting + jobs.running, 'unfinished job')}${jobs.waiting === 0 ? '' : ` (${String(jobs.waiting)} waiting)`} and ${String(jobs.failed + jobs.parked)} failed.${jobs.parked === 0 ? '' : ` Parked among these: ${String(jobs.parked)}.`}${jobs.succeeded === 0 ? '' : ` ${String(jobs.succeeded)} succeeded.`}${unwellOf(workers)}${paceOf(jobs.waiting + jobs.running, workers)}`,
   );
   return {
     text: sentences.join(' ') || 'There are no pools.',

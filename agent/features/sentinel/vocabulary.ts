@@ -1,16 +1,25 @@
 /** Sentences about Sentinel. */
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { type Answer, type AnyFrame, frame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import { describeStage } from './wording.ts';
 
 const node = { type: 'node', isRequired: true } as const;
 const SUSPICION =
   'sentinel, quarantine, suspicious, suspiciously, misbehave, behave, behaviour, behavior, compromised, hacked, intruder, intrusion, attack, isolated, flagged, restricted, throttled by sentinel, threat, rogue, blocked, malicious, shady, sketchy, hacker, ransomware, tampering, breach, security alert, security incident, security event, acting strangely, acting weird, acting oddly';
 const ALSO = `${STATE_WORDS}, activity, strangely, oddly, weird, weirdly, badly, normally, acting, under, put, mode, found, seen, notice, detect, caught, think, say, pi, peer, sign, being, spotted, report, traffic, recent, happening, member, end up, odd, strange, unusual, fishy, recently, lately`;
 
-function overview({ peers, mode }: OutputOf<Api['sentinel.status']>): Answer {
+function overview({ peers, mode, doubt }: OutputOf<Api['sentinel.status']>): Answer {
   const unusual = peers.filter(({ stage }) => stage !== 'normal');
+  const notices = peers.flatMap((peer) => peer.notices);
+  const calm = notices.length === 0 ? 'Sentinel restricts and suspects no peer' : 'Sentinel restricts no peer';
+  const sentences = [
+    ...(unusual.length === 0 ? [calm] : unusual.map(describeStage)),
+    ...notices,
+    `Sentinel's mode is ${mode}`,
+    ...(doubt === null ? [] : [doubt]),
+  ];
   return {
-    text: `${unusual.length === 0 ? 'Sentinel restricts and suspects no peer' : unusual.map(({ name, stage }) => `${name}: ${stage}`).join(', ')}. Sentinel's mode is ${mode}.`,
+    text: `${sentences.join('. ')}.`,
     rows: unusual.map(({ name, stage, next }) => ({ node: name, stage, next })),
   };
 }
@@ -60,12 +69,11 @@ export const vocabulary: Vocabulary = {
       also: `${ALSO}, why, explain, evidence, reason, against, was, wrong, cause, get, did, put in, landed`,
       slots: { node },
       input: ({ node }) => ({ node }),
-      answer: ({ name, stage, finding, next }) => ({
-        text:
-          stage === 'normal'
-            ? `${name} behaves normally, and is not quarantined.`
-            : `${name}: ${stage}${finding === null ? '' : `, for ${finding.measure} (${String(finding.seen)}; usually at most ${String(finding.usualMax)})`}. ${next}`,
-      }),
+      answer: (peer) => {
+        const { name, stage, next, notices } = peer;
+        const calm = notices.length === 0 ? `${name} behaves normally, and is not quarantined` : `${name} is not quarantined`;
+        return { text: `${[...(stage === 'normal' ? [calm] : [describeStage(peer), `Next: ${next}`]), ...notices].join('. ')}.` };
+      },
     }),
     frame({
       method: 'sentinel.release',

@@ -74,8 +74,11 @@ export function findingOf({ stage, record, testimonies }: PeerState): Finding | 
 }
 
 export function describeState(peer: PeerState): string {
-  const finding = findingOf(peer);
-  return `${peer.sample.name} ${STATES[peer.stage]}${finding === null ? '' : `: ${describeFinding(finding)}`}`;
+  return describeStage({ name: peer.sample.name, stage: peer.stage, finding: findingOf(peer) });
+}
+
+export function describeStage({ name, stage, finding }: { readonly name: string; readonly stage: Stage; readonly finding: Finding | null }): string {
+  return `${name} ${STATES[stage]}${finding === null ? '' : `: ${describeFinding(finding)}`}`;
 }
 
 export function describeNext({ stage, withheld, record: { ladder } }: PeerState, doubt: Doubt | null): string {

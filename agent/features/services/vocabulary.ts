@@ -25,6 +25,7 @@ import {
 import { formatBytes } from '#core/terminal/size.ts';
 import type { HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
+import { stateWord, stoppedServices } from './state-words.ts';
 
 const SERVICE: NameType = {
   nouns:
@@ -34,13 +35,7 @@ const SERVICE: NameType = {
   isProgram: true,
 };
 const name = { type: SERVICE, isRequired: true } as const;
-const STOPPED: NameType = {
-  ...SERVICE,
-  list: async (api) => {
-    const latest = new Map((await api.call('services.history', {})).map(({ name, action }) => [name, action]));
-    return [...latest].filter(([, action]) => action === 'stopped').map(([name]) => name);
-  },
-};
+const STOPPED: NameType = { ...SERVICE, list: stoppedServices };
 /** A service with volumes moves with them. */
 const STATELESS: NameType = {
   ...SERVICE,
@@ -53,7 +48,18 @@ const step = { type: 'number', notAfter: /^(to|of|for|replica|instance)$/ } as c
 const requiredStep = { ...step, isRequired: true } as const;
 const count = { type: 'number', isRequired: true } as const;
 
-function stateOf({ name, state, replicas, spec, unplaced, stalled }: ServiceView): string {
+const isUp = (service: ServiceView): boolean => stateWord(service) === 'healthy';
+
+/** A node keeps the count in memory, and only for the replica that it runs. */
+function restartWords(name: string, replicas: ServiceView['replicas']): string {
+  const restarts = replicas.reduce((sum, replica) => sum + replica.restarts, 0);
+  const scope = 'the count covers its present replicas, and can fall when an agent restarts';
+  return restarts === 0 ? '' : `${name} has had at least ${counted(restarts, 'restart')}, at unknown times; ${scope}.`;
+}
+
+function stateOf(service: ServiceView): string {
+  const { name, state, replicas, spec, unplaced, stalled } = service;
+  if (stateWord(service) !== state) return `${name} is ${stateWord(service)}, so it is not running.`;
   const healthy = replicas.filter((replica) => replica.state === 'healthy').map(({ node }) => node);
   const why = unplaced ?? stalled ?? replicas.find(({ detail }) => detail !== null)?.detail ?? null;
   const where = healthy.length === 0 ? '' : `, on ${listOf(healthy)}`;
@@ -62,8 +68,8 @@ function stateOf({ name, state, replicas, spec, unplaced, stalled }: ServiceView
 
 function overview(all: readonly ServiceView[], { node }: { readonly node?: string | undefined }): Answer {
   const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
-  const unwell = services.filter(({ state }) => state !== 'healthy');
-  const healthy = services.filter(({ state }) => state === 'healthy').map((service) => service.name);
+  const unwell = services.filter((service) => !isUp(service));
+  const healthy = services.filter(isUp).map((service) => service.name);
   const restarted = services.filter(({ replicas }) => replicas.some(({ restarts }) => restarts > 0)).map((service) => service.name);
   return {
     text:
@@ -72,11 +78,10 @@ function overview(all: readonly ServiceView[], { node }: { readonly node?: strin
         ? `${listing('mesh service', healthy)}${healthy.length === 0 ? '' : ' All are healthy.'}`
         : [...unwell.map(stateOf), listing('healthy service', healthy)].join(' ')) +
       (restarted.length === 0 ? '' : ` Replicas of ${listOf(restarted)} have restarted.`),
-    rows: services.map(({ name, state, replicas }) => ({ service: name, state, nodes: replicas.map(({ node }) => node).join(', ') })),
+    rows: services.map((one) => ({ service: one.name, state: stateWord(one), nodes: one.replicas.map(({ node }) => node).join(', ') })),
   };
 }
 
-/** A stopped service is in no list and on no node. */
 async function overviewWithStopped(all: readonly ServiceView[], slots: { readonly node?: string | undefined }, { api }: AnswerContext): Promise<Answer> {
   const { text, ...table } = overview(all, slots);
   const names = slots.node === undefined ? await STOPPED.list(api) : [];
@@ -111,15 +116,14 @@ async function problemsOf(
   const [{ earlier, caveats }, all] = await Promise.all([readAround(timeline, asked, context), api.call('services.list', {})]);
   const services = all.filter(({ name }) => name === asked.name);
   const replicas = services.flatMap((service) => service.replicas);
-  const restarts = replicas.reduce((sum, replica) => sum + replica.restarts, 0);
   const [first] = await api.call('services.history', { name: asked.name });
   if (first?.action === 'created' && first.at !== null && first.at > (asked.range.to ?? Infinity))
     return { text: `${asked.name} was created only on ${momentWords(first.at)}.` };
   return withLead(
     withCaveats(pastAnswer(timeline, asked, { earlier, hosts: replicas.map(({ node }) => node), self }), caveats),
-    ...services.filter(({ state }) => state !== 'healthy').map((service) => `Now ${stateOf(service)}`),
+    ...services.filter((service) => !isUp(service)).map((service) => `Now ${stateOf(service)}`),
     // A single crash leaves no event.
-    restarts === 0 ? '' : `${asked.name} has had ${counted(restarts, 'restart')}, at unknown times.`,
+    restartWords(asked.name, replicas),
   );
 }
 
@@ -143,7 +147,7 @@ function publish({ name, as }: { readonly name: string; readonly as: string | un
 }
 
 const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, { name }: { name: string }): Answer => ({
-  text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unknownFor(unconfirmed)}`,
+  text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unconfirmed.length === 0 ? '' : ` It may still run on ${listOf(unconfirmed)}.`}`,
 });
 const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({ text: `${name} returns to its last healthy version.` });
 
@@ -193,7 +197,7 @@ export const vocabulary: Vocabulary = {
       answer: async (all, slots, { api }) => {
         const { text, ...table } = overview(all, slots);
         const names = await STOPPED.list(api);
-        const others = all.every(({ state }) => state === 'healthy') ? 'No other service is down.' : text;
+        const others = all.every(isUp) ? 'No other service is down.' : text;
         return { text: `${listing('stopped service', names)} ${names.length === 0 ? text : others}`, ...table };
       },
     }),
@@ -247,7 +251,6 @@ export const vocabulary: Vocabulary = {
         if (service === undefined) return { text: `${name} is gone.` };
         const here = service.replicas.find((replica) => replica.node === node);
         const lead = node === undefined ? '' : here === undefined ? `${name} does not run on ${node}. ` : `${name} is ${here.state} on ${node}. `;
-        const restarts = service.replicas.reduce((sum, replica) => sum + replica.restarts, 0);
         const rows = service.replicas.map(({ node, state, restarts, version, detail }) => ({
           node,
           state,
@@ -258,9 +261,9 @@ export const vocabulary: Vocabulary = {
         }));
         if (context.past !== undefined) {
           const { text } = await problemsOf(undefined, { name, range: context.past }, context);
-          return { text: `${text}${service.state === 'healthy' ? ` Now ${stateOf(service)}` : ''} ${lead}`.trim(), rows };
+          return { text: `${text}${isUp(service) ? ` Now ${stateOf(service)}` : ''} ${lead}`.trim(), rows };
         }
-        return { text: lead + stateOf(service) + (restarts === 0 ? '' : ` It has had ${counted(restarts, 'restart')}.`), rows };
+        return { text: `${lead}${stateOf(service)} ${restartWords(name, service.replicas)}`.trim(), rows };
       },
     }),
     frame({
@@ -333,7 +336,10 @@ export const vocabulary: Vocabulary = {
         if (service === undefined) return { text: `${name} is gone.` };
         const { command, containers = {} } = service.spec;
         const images = Object.values(containers).map(({ image }) => image);
-        return { text: images.length === 0 ? `${name} runs the command \`${command.join(' ')}\`.` : `${name} runs ${listOf(images)}.` };
+        const what = images.length === 0 ? `the command \`${command.join(' ')}\`` : listOf(images);
+        const behind = service.replicas.filter(({ version, runningVersion }) => (runningVersion ?? version) !== service.version).map(({ node }) => node);
+        if (behind.length > 0) return { text: `${name} is set to run ${what}, but an earlier version still runs on ${listOf(behind)}.` };
+        return { text: isUp(service) ? `${name} runs ${what}.` : `${name} is set to run ${what}. ${stateOf(service)}` };
       },
     }),
     frame({
@@ -353,7 +359,8 @@ export const vocabulary: Vocabulary = {
         const { links = [], replicas = [], spec } = service ?? {};
         const direct = spec?.port === undefined ? '' : ` It listens on port ${String(spec.port)} of ${listOf(replicas.map(({ node }) => node)) || 'no node'}.`;
         const text = `${name} is not published; \`robonet service update ${name} --publish\` gives it a name.${direct}`;
-        return { text: links.length === 0 ? text : `${name} is at ${listOf(links)}.` };
+        const trouble = service === undefined || isUp(service) ? '' : ` ${stateOf(service)}`;
+        return { text: (links.length === 0 ? text : `${name} is at ${listOf(links)}.`) + trouble };
       },
     }),
     frame({

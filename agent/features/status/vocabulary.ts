@@ -4,14 +4,14 @@ import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 function doctorAnswer({ findings }: OutputOf<Api['doctor']>): Answer {
-  const rows = findings.filter(({ next }) => next !== null).map(({ subject, text, next }) => ({ subject, finding: text, next }));
+  const rows = findings.filter(({ level }) => level !== 'ok').map(({ subject, text, next }) => ({ subject, finding: text, next }));
   return {
     text:
       rows.length === 0
-        ? `None of ${counted(findings.length, 'check')} suggests a next step.`
+        ? `None of ${counted(findings.length, 'check')} found a problem.`
         : listing(
             'finding',
-            rows.map(({ finding }) => finding),
+            rows.map(({ subject, finding }) => `${subject}: ${finding}`),
           ),
     rows,
   };

@@ -1,8 +1,17 @@
 /** Sentences about tasks and draining. */
 import { isWithin, listOf } from '#agent/platform/answers.ts';
 import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import type { DrainView } from './contract.ts';
 
 const node = { type: 'node', isRequired: true } as const;
+
+function drainWords({ name, stage, account }: DrainView): string {
+  if (stage === 'in-service') return `${name} is in service. Drain it before you unplug it.`;
+  if (stage === 'cut-short') return `${name} went offline before it was safe to unplug. Power it on again to resume the drain.`;
+  if (stage !== 'done') return `${name} is draining: do not unplug it yet.`;
+  const staying = (account?.held ?? []).map((held) => `${held.kind} ${held.name}`);
+  return `${name} is safe to unplug.${staying.length === 0 ? '' : ` This has not moved to another node: ${listOf(staying)}.`}`;
+}
 
 const drain = (isOver: boolean, words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string }): AnyFrame =>
   frame({
@@ -60,9 +69,7 @@ export const vocabulary: Vocabulary = {
       also: 'status, done, finished, fully, progress, power, plug, complete',
       slots: { node },
       input: ({ node }) => ({ node }),
-      answer: ({ name, stage }) => ({
-        text: stage === 'in-service' ? `${name} is in service. Drain it before you unplug it.` : `The drain of ${name} is at the stage "${stage}".`,
-      }),
+      answer: (view) => ({ text: drainWords(view) }),
     }),
     drain(false, { examples: ['drain {node}'], verbs: 'drain, evacuate, cordon', also: 'node, maintenance, so i can unplug it, so that i can unplug it' }),
     drain(false, {

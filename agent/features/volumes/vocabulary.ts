@@ -1,8 +1,8 @@
 /** Sentences about volumes. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
 import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
-import { formatDuration } from '#core/terminal/duration.ts';
 import type { VolumeView } from './contract.ts';
+import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
 /** A service's name stands for all its volumes. */
 const VOLUME: NameType = {
@@ -19,12 +19,8 @@ const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, s
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
-function stateOf({ service, name, holder, state, copies, detail, pinned }: VolumeView): string {
-  const online = copies.filter(({ isOnline }) => isOnline);
-  const ages = online.map(({ ageMs }) => ageMs ?? Infinity);
-  const lag = online.length === 0 ? '' : ages.includes(Infinity) ? ', of unknown age' : `, at most ${formatDuration(Math.max(...ages))} behind`;
-  const note = detail ?? pinned;
-  return `${service}/${name} (${state} on ${holder}, ${counted(online.length, 'standby')} online${lag}${note === null ? '' : `; ${note}`})`;
+function stateOf(volume: VolumeView): string {
+  return `${volume.service}/${volume.name} on ${volume.holder} (${describeState(volume)}; standbys: ${describeCopies(volume)})`;
 }
 
 function overview(all: readonly VolumeView[], { node }: { readonly node?: string | undefined; readonly volume?: string | undefined }): Answer {
@@ -33,14 +29,10 @@ function overview(all: readonly VolumeView[], { node }: { readonly node?: string
   const volumes = all
     .filter(({ holder, copies }) => node === undefined || holder === node || copies.some((copy) => copy.node === node))
     .toSorted((a, b) => Number(a.detail === null) - Number(b.detail === null) || standbys(a) - standbys(b));
+  const losses = new Set(volumes.flatMap((volume) => lossesOf(volume).map((loss) => `${volume.service} ${describeLoss(loss)}.`)));
   return {
-    text: volumes.length === 0 && node !== undefined ? `${node} has no volume.` : listing('volume', volumes.map(stateOf)),
-    rows: volumes.map(({ service, name, holder, state, copies }) => ({
-      volume: `${service}/${name}`,
-      holder,
-      state,
-      standbys: copies.map((copy) => copy.node).join(', '),
-    })),
+    text: volumes.length === 0 && node !== undefined ? `${node} has no volume.` : [listing('volume', volumes.map(stateOf)), ...losses].join(' '),
+    rows: volumes.map((one) => ({ volume: `${one.service}/${one.name}`, holder: one.holder, state: describeState(one), standbys: describeCopies(one) })),
   };
 }
 

@@ -17,6 +17,7 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import type { RunRecord } from './records.ts';
+import { stateOf } from './run-text.ts';
 import { isScheduleName } from './schedule.ts';
 
 const WORKFLOW: NameType = {
@@ -172,7 +173,7 @@ export const vocabulary: Vocabulary = {
         const id = [latest, ...runs].find((run) => ranIn(run, range))?.id;
         if (id === undefined)
           return withLead({ text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` }, ...dropped);
-        const { state, steps, startedAt, endedAt, trigger, author } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
+        const { state, steps, startedAt, endedAt, trigger, author, cancelledBy } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
         const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
         const by = trigger.kind === 'manual' && author !== undefined ? ` It was started by ${author.name}.` : '';
         const good = state === 'succeeded' ? undefined : runs.find((run) => run.state === 'succeeded');
@@ -181,10 +182,12 @@ export const vocabulary: Vocabulary = {
           others.length === 0
             ? ''
             : ` ${counted(others.length, 'earlier run')}${rangeWords(range)} failed, the last on ${momentWords(others[0]?.startedAt ?? 0)}.`;
+        const question = steps.find((step) => step.question !== undefined)?.question;
+        const doing = cancelledBy !== null ? 'is being cancelled' : question === undefined ? 'is running' : `is running and needs approval (${question})`;
         const success = good === undefined ? '' : ` Its last successful run began on ${momentWords(good.startedAt)}.`;
         return {
-          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? 'is running' : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${earlier}${success}${[by, ...dropped].join(' ')}`,
-          rows: steps.map((step) => ({ step: step.name, state: step.state, note: step.note })),
+          text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? doing : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${earlier}${success}${[by, ...dropped].join(' ')}`,
+          rows: steps.map((step) => ({ step: step.name, state: stateOf(step), note: step.note })),
         };
       },
     }),
@@ -200,9 +203,13 @@ export const vocabulary: Vocabulary = {
       input: ({ name }) => ({ name }),
       answer: ({ workflows, runs: all }, { name, range }) => {
         const runs = all.filter(({ startedAt }) => isWithin(startedAt, range));
-        const nextAt = workflows.find((one) => one.name === name)?.nextAt ?? null;
+        const { nextAt = null, triggers = [], skipped } = workflows.find((one) => one.name === name) ?? {};
+        const notes = [
+          ...(triggers.length === 0 ? [] : [`Triggers: ${triggers.join(', ')}.`]),
+          ...(skipped === undefined ? [] : [`${String(skipped.count)} skipped, last on ${momentWords(skipped.at)}, because ${skipped.why}.`]),
+        ];
         return {
-          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}${rangeWords(range)}.${['', ...droppedRuns(all, range)].join(' ')}`,
+          text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}${rangeWords(range)}.${['', ...notes, ...droppedRuns(all, range)].join(' ')}`,
           rows: runs.slice(0, 20).map(({ id, state, startedAt }) => ({ run: id, state, started: momentWords(startedAt) })),
         };
       },

@@ -1,0 +1,14 @@
+/** The state of a service, as the sentences about services and apps give it. */
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { ServiceView } from './contract.ts';
+
+/** The API calls a service that wants and has no replica healthy, although nothing runs. */
+export function stateWord({ state, spec, replicas }: ServiceView): string {
+  return spec.replicas === 0 && replicas.length === 0 ? 'scaled to 0' : state;
+}
+
+/** A stopped service is in no list and on no node. */
+export async function stoppedServices(api: ApiCaller): Promise<readonly string[]> {
+  const latest = new Map((await api.call('services.history', {})).map(({ name, action }) => [name, action]));
+  return [...latest].filter(([, action]) => action === 'stopped').map(([name]) => name);
+}
