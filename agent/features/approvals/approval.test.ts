@@ -50,6 +50,11 @@ describe('what takes approval', () => {
     expect(err).toContain('Waiting for approval (1 of 2 voters). Run `robonet approve 3fa9c2d1`');
   });
 
+  it('asks for no more votes when it has enough', async () => {
+    course = [...Array.from({ length: 10 }, () => commandOf({ operation: 'reboot', voters: 3, given: 3, expiresAt: noon })), commandOf({ phase: 'done' })];
+    expect((await agent.robonet(['policy', 'admission', 'closed'])).err).toContain('Enough voters agree.');
+  });
+
   it.each([
     ['vetoed', 77, { decisions: [{ aid: 'x', name: 'cellar', approves: false, person: true, why: 'not now' }] }, 'denied by cellar (not now): nothing ran'],
     ['expired', 77, {}, 'timed out with 1 of 2 approvals: nothing ran'],

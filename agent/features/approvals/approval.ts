@@ -7,6 +7,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
+import { operationOf, takesPerson } from '#mesh/approvals/catalogue.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
@@ -151,7 +152,11 @@ export function shortId({ id }: Pick<CommandView, 'id'>): string {
 function progressWords(view: CommandView): string {
   if (view.phase === 'open') {
     const isSigned = view.operators?.length > 0;
-    const progress = isSigned ? `signed by ${view.operators.join(', ')}` : `${String(view.given)} of ${String(view.needed)} voters`;
+    const hasVoters = view.given >= view.needed;
+    const lacksPerson = takesPerson(operationOf(view.operation), view.voters) && !view.decisions.some(({ approves, person }) => approves && person);
+    if (!isSigned && hasVoters && !lacksPerson) return 'Enough voters agree. Waiting for the leader to record it. Ctrl-C cancels.';
+    const votes = hasVoters ? 'enough voters, but no person' : `${String(view.given)} of ${String(view.needed)} voters`;
+    const progress = isSigned ? `signed by ${view.operators.join(', ')}` : votes;
     return printable(
       `Waiting for approval (${progress}). Run \`robonet approve ${shortId(view)}\` as ${isSigned ? 'another' : 'an'} admin or on another voter. Ctrl-C cancels.`,
     );

@@ -249,7 +249,7 @@ function commands({ approvals }: StatusView): readonly Problem[] {
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {
-      const awaited = phase === 'open' ? `approval (${String(given)} of ${String(needed)} voters)` : waitingFor;
+      const awaited = phase === 'open' ? `approval (${String(Math.min(given, needed))} of ${String(needed)} voters)` : waitingFor;
       const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
       return [problem('COMMAND_PENDING', 'notice', text, `To cancel it, run \`robonet requests cancel ${number}\` on ${by.name} or as an admin.`)];
     }
