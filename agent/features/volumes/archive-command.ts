@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream, existsSync, statSync } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { access, constants, rename, rm, writeFile } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -20,7 +20,10 @@ export async function importVolume(invocation: Invocation, context: VerbContext)
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [volume = '', source = ''] = invocation.arguments;
-  if (source !== '-' && !existsSync(source)) throw new Fault('RN-CLI-001', printable(`${source} does not exist, or you may not read it`));
+  if (source !== '-')
+    await access(source, constants.R_OK).catch(() => {
+      throw new Fault('RN-CLI-001', printable(`${source} does not exist, or you may not read it`));
+    });
   const input = { volume, on: invocation.text('on') };
   const { service, name, node } = await client.call('volumes.import', { ...input, dryRun: true }, { signal });
   if (invocation.flag('dryRun')) return sayWould(context, printable(`fill ${service}/${name} on ${node} from ${source}, while ${service} is stopped`));

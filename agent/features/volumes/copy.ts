@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { STAGING } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { POOL, type Pool } from './pool.ts';
 import { historyOf, type Label, newestOf, nextSnapshotId, SNAPSHOT_ID, surplusSnapshots } from './snapshots.ts';
@@ -83,10 +84,10 @@ export class Copy {
     this.#loadedFrom = this.#pool.mounts;
   }
 
-  /** From a snapshot, or empty. */
+  /** From a snapshot, or empty. A snapshot from during an import also has the unpacked archive. */
   async createLive(epoch: number, base: string | null): Promise<void> {
     const create = base === null ? 'btrfs subvolume create "$1"' : 'btrfs subvolume snapshot "snapshots/$2" "$1"';
-    await this.#change(`${create} >/dev/null; btrfs filesystem sync .`, [this.livePath(epoch), base ?? '']);
+    await this.#change(`${create} >/dev/null; rm -rf "$1/${STAGING}"; btrfs filesystem sync .`, [this.livePath(epoch), base ?? '']);
     this.lives = [...this.lives, epoch];
   }
 

@@ -28,6 +28,11 @@ test('the state before a pause and labelled snapshots outlast a burst of changes
   expect(kept).not.toContain('1-4-4');
 });
 
+test('the state just before a mistake outlasts the changes that follow it', () => {
+  const after = Array.from({ length: 60 }, (_, index) => 20_000 + index * 2_000);
+  expect(snapshotAsOf(thinned([2_000, 4_000, 6_000, ...after]), 15_000).at).toBe(6_000);
+});
+
 test('the newest snapshot does not depend on clocks, and is never a set of unreplicated changes', () => {
   expect(newestOf(['1-99-5000', '2-9-30', '2-10-20', '2-11-40-unreplicated'])?.id).toBe('2-10-20');
 });

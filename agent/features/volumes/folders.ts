@@ -23,7 +23,8 @@ case $end in
 esac`;
 
 /** No volume's name starts with a dot. */
-const stagingOf = (path: string): string => join(dirname(path), '.incoming');
+export const STAGING = '.incoming';
+const stagingOf = (path: string): string => join(dirname(path), STAGING);
 
 const run = (script: string, ...words: readonly string[]): Promise<string> => runAsRoot({ script: IS_FOLDER + script, words });
 

@@ -1,15 +1,19 @@
 import { expect, test, vi } from 'vitest';
+import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
+
+vi.mock('./folders.ts', () => ({ deleteFolders: vi.fn(), missingFolders: async () => [], replaceFolder: vi.fn(), unpackBeside: vi.fn() }));
 
 /** The holder `a` after a restart in epoch 2, with a valid lease. Its standby `b` has not been asked yet. */
 function restarted(own, standby) {
   const record = { epoch: 2, holder: 'a', standbys: ['b'], base: '1-9-0', waitMs: 0, volumes: { data: 'replicated' } };
   const members = [{ aid: 'b', name: 'attic', liveness: 'up' }];
-  const [open, start] = [vi.fn(async function* () {}), vi.fn()];
+  const [open, start, read] = [vi.fn(async function* () {}), vi.fn(), vi.fn()];
   const platform = {
     members: { list: () => members, online: () => members },
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },
     streams: { open },
+    workloads: { services: { stop: vi.fn() } },
     clock: { now: () => ({ wall: 0 }) },
     signal: new AbortController().signal,
   };
@@ -21,12 +25,12 @@ function restarted(own, standby) {
     entry: { value: record, revision: 1 },
     parts: { platform },
     lease: { hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
-    copy: { snapshots: own, lives: [2], load: vi.fn(), snapshot },
+    copy: { snapshots: own, lives: [2], load: vi.fn(), livePath: () => '/live', snapshot },
     disk: { run: (work) => work() },
-    fence: { start, unit: 'fence' },
-    ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn() },
+    fence: { start, revoke: vi.fn(), unit: 'fence' },
+    ...{ applyLease: vi.fn(), retireLives: vi.fn(), makeRoom: vi.fn(), write: vi.fn(), read },
   });
-  return { holder, open, start };
+  return { holder, open, start, read };
 }
 
 test('a holder whose disk has gone back in time neither starts the service nor overwrites the newer copy', async () => {
@@ -47,4 +51,16 @@ test('a holder that is ahead of its standby starts once it has compared, and sen
   expect(await holder.attach({})).toEqual({ paths: {}, fence: 'fence' });
   await holder.replicate();
   expect(open).toHaveBeenCalledOnce();
+});
+
+test('an import takes its snapshot and replaces the volume only with a whole archive and a quorum', async () => {
+  const own = ['2-3-30'];
+  const { holder, read } = restarted(own, []);
+  unpackBeside.mockRejectedValueOnce(new Error('incomplete')).mockResolvedValue('/live/.incoming');
+  read.mockRejectedValueOnce(new Error('no quorum'));
+  await expect(holder.unpack('data', false, [])).rejects.toThrow('incomplete');
+  await expect(holder.unpack('data', false, [])).rejects.toThrow('no quorum');
+  expect([own, replaceFolder.mock.calls, deleteFolders.mock.calls]).toEqual([['2-3-30'], [], [[['/live/.incoming']]]]);
+  expect(await holder.unpack('data', false, [])).toBe('2-7-90');
+  expect(replaceFolder).toHaveBeenCalledOnce();
 });

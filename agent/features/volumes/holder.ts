@@ -183,9 +183,19 @@ export class Holder {
       const kind = before ?? (await kindFor(set, name, copies));
       if (kind === 'replicated') await openLive(set, true);
       const path = pathOf(set, name, kind);
-      const snapshot = before === 'replicated' && (await missingFolders([path])).length === 0 ? await this.#snapshot('undo') : null;
+      const unpacked = await unpackBeside(path, archive);
+      let snapshot: string | null = null;
+      try {
+        // The quorum may have been lost during a long upload.
+        await set.read();
+        // Only now, or refused imports would push out the snapshots that undo earlier ones.
+        if (before === 'replicated' && (await missingFolders([path])).length === 0) snapshot = await this.#snapshot('undo');
+      } catch (error) {
+        await deleteFolders([unpacked]);
+        throw error;
+      }
       const aside = asidePathOf(set, path);
-      const hadFolder = await replaceFolder(path, await unpackBeside(path, archive), aside);
+      const hadFolder = await replaceFolder(path, unpacked, aside);
       if (snapshot !== null) await deleteFolders([aside]);
       await set.write((record) => this.#wanted({ ...record, volumes: { ...record.volumes, [name]: kind } }));
       return snapshot ?? (hadFolder ? aside : null);

@@ -55,6 +55,8 @@ export const VOLUME_LIMITS = {
   minutelySnapshots: 10,
   hourlySnapshots: 24,
   dailySnapshots: 14,
+  /** Recent snapshots that no other follows for this time are also kept. */
+  pauseMs: 5 * SECOND,
   /** Snapshots from before a restore or an import, and the same for unreplicated changes. */
   labelledSnapshots: 10,
 } as const;

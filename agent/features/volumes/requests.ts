@@ -71,7 +71,8 @@ export class Requests {
         `Run \`robonet volume restore ${service}\`, or export one from a snapshot and import it.`,
       );
     const holder = this.#holderOf(found);
-    const own = (await reportOf(this.#parts, holder, service))?.snapshots ?? [];
+    const own = (await reportOf(this.#parts, holder, service))?.snapshots;
+    if (own === undefined) throw refused(`${nameOf(this.#parts, holder)} holds the volumes of ${service}, and does not respond`, 'Try again.');
     const all = given === undefined ? (await listSnapshots(this.#parts, found)).map(({ id }) => id) : [];
     const snapshot = given ?? snapshotToRestore(own, all, at ?? 0)?.id;
     if (snapshot === undefined) throw notFound(`no reachable node has a snapshot of ${service} that old`, `Run \`robonet volume snapshots ${service}\`.`);

@@ -71,13 +71,15 @@ export function surplusSnapshots(ids: readonly string[], needed: readonly (strin
       .map(parseSnapshot)
       .filter((each) => each.label === label)
       .sort(compareSnapshots);
+  const unchangedFor = (ms: number): readonly Snapshot[] => history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= ms);
   const kept = [
     history.slice(-LIMITS.latestSnapshots),
     firstOfEach(MINUTE).slice(-LIMITS.minutelySnapshots),
     firstOfEach(HOUR).slice(-LIMITS.hourlySnapshots),
     firstOfEach(24 * HOUR).slice(-LIMITS.dailySnapshots),
-    // The state in which a volume stayed for an hour or more.
-    history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= HOUR).slice(-LIMITS.dailySnapshots),
+    // Otherwise a restore to a time within a pause would lack the last changes before it.
+    unchangedFor(LIMITS.pauseMs).slice(-LIMITS.minutelySnapshots),
+    unchangedFor(HOUR).slice(-LIMITS.dailySnapshots),
     labelled('undo').slice(-LIMITS.labelledSnapshots),
     labelled('unreplicated').slice(-LIMITS.labelledSnapshots),
   ].flatMap((group) => group.map(({ id }) => id));

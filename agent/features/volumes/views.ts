@@ -44,7 +44,11 @@ export function find(parts: Parts, reference: string): Found {
 /** Why no standby can take over, or null. */
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
-  if (local === undefined) return record.standbys.length > 0 ? null : 'no other node with btrfs-progs and systemd may run the service';
+  if (local === undefined && record.standbys.length > 0) return null;
+  if (local === undefined)
+    return parts.demandOf?.(service) === undefined
+      ? 'standbys are chosen when a service uses the volume'
+      : 'no other node with btrfs-progs and systemd may run the service';
   if (parts.demandOf?.(service)?.volumes[local]?.copies === 1) return `${local} has opted out of copies`;
   return canReplicate(parts, record.holder)
     ? `${local} is local until the service restarts and btrfs can be mounted`
