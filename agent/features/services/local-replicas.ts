@@ -68,10 +68,11 @@ export class LocalReplicas {
   }
 
   report(): NodeReport {
+    const { workloads, redactor } = this.#parts.platform;
     return {
-      refusal: this.#parts.platform.workloads.refusal(),
+      refusal: workloads.refusal(),
       supportsVolumes: true,
-      replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status })),
+      replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status, detail: status.detail === null ? null : redactor.mask(status.detail) })),
     };
   }
 

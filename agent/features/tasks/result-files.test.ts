@@ -74,6 +74,8 @@ test.each([
   ['by line', [PROFILE], 'bad line: pass = x8Kd93mQ\r\n', 'bad line: ***************\r\n'],
   ['in JSON', ['a"b\\c'], '{"p":"a\\"b\\\\c"}', '{"p":"*******"}'],
   ['in a URL', ['p@ss wörd'], '//u:p%40ss%20w%C3%B6rd@db', `//u:${'*'.repeat(18)}@db`],
+  ['in padded base64', ['hunter22'], '<aHVudGVyMjI=>', '<************>'],
+  ['piped from echo to base64', ['hunter2'], 'aHVudGVyMgo=\n', '************\n'],
   ['as a field', ['{"token":"hunter22"}'], 'with hunter22', 'with ********'],
   ['that begins with another', ['hunter2', 'hunter2-admin'], 'hunter2-admin hunter2', '************* *******'],
   ['that looks like a setting', ['kim=letmein'], 'kim=letmein', '***********'],

@@ -28,3 +28,21 @@ test('a line of a secret is masked without its indentation', () => {
   redactor.add('db:\r\n  password: hunter2\r\n');
   expect(redactor.mask('cannot parse "password: hunter2"')).toBe('cannot parse "***"');
 });
+
+const base64 = (text) => Buffer.from(text).toString('base64');
+const LONG = 'x8Kd93mQpL20vZt7a'.repeat(5);
+
+test.each([
+  ['piped from echo to base64', 'hunter22', base64('hunter22\n'), '***'],
+  ['wrapped by base64', LONG, base64(LONG).replace(/.{76}/, '$&\n'), '***\n***'],
+  ['in basic authentication', 'hunter22', base64('kim:hunter22'), 'a2ltOm***'],
+  ['in a form', 'let me in!', 'p=let+me+in%21', 'p=***'],
+  ['in JSON without non-ASCII characters', 'wörter22', '"w\\u00f6rter22"', '"***"'],
+  ['as a value of an env file', 'USER=shop\nexport DB_PASSWORD="hunter 22!"\nAPI_KEY=x8Kd93mQ\n', 'shop hunter 22! x8Kd93mQ', 'shop *** ***'],
+  ['as the password of a URL', 'postgres://shop:s3cret!@db/shop', 'shop s3cret!', 'shop ***'],
+  ['but not a plain word or path in it', 'url: postgres://postgres:postgres@db\nkey: /etc/key.pem', 'postgres /etc/key.pem', 'postgres /etc/key.pem'],
+])('a secret is masked %s', (_, secret, written, shown) => {
+  const redactor = new Redactor();
+  redactor.add(secret);
+  expect(redactor.mask(written)).toBe(shown);
+});

@@ -26,21 +26,52 @@ function privateFieldsOf(secret: string): readonly string[] {
   });
 }
 
+/** The passwords in a line of a configuration file or in a URL. A plain word is left out, because it is often the name of the user or the database too. */
+function passwordsIn(line: string): readonly string[] {
+  const assigned = /(?:pass(?:word|wd|phrase)?|pwd?|psk|secret|token|key)["']?\s*[=:]\s*(?:"([^"]+)"|'([^']+)'|([^\s"']\S*))/gi;
+  return [...line.matchAll(assigned), ...line.matchAll(/:\/\/[^/:@\s]*:([^/@\s]+)@/g)]
+    .map((match) => match.slice(1).join(''))
+    .filter((value) => value.length >= FIELD_CHARACTERS_MIN && !SETTING.test(value));
+}
+
+/** With and without the line ending of `echo`, in the lines of the `base64` command, and at any offset in longer data, such as `user:password`. */
+function base64FormsOf(secret: string): readonly string[] {
+  const whole = [secret, `${secret}\n`].map((text) => Buffer.from(text).toString('base64'));
+  const embedded = [0, 1, 2].map((offset) => {
+    const bytes = Buffer.from(' '.repeat(offset) + secret);
+    return bytes.toString('base64').slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3));
+  });
+  const wrapped = whole.flatMap((text) => text.match(/.{1,76}/g) ?? []);
+  return [...whole, ...[...embedded, ...wrapped].filter(({ length }) => length >= LINE_CHARACTERS_MIN)];
+}
+
+/** Encoders differ in which characters they escape. */
+function encodingsOf(secret: string): readonly string[] {
+  const hex = (character: string): string => character.charCodeAt(0).toString(16);
+  const [json, url] = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret)];
+  const jsons = [/[\u0080-\uffff]/g, /[&<>]/g].map((escaped) => json.replace(escaped, (character) => `\\u${hex(character).padStart(4, '0')}`));
+  const strict = url.replace(/[!'()*]/g, (character) => `%${hex(character).toUpperCase()}`);
+  return [json, ...jsons, url, strict, strict.replaceAll('%20', '+'), strict.replaceAll('%2F', '/'), ...base64FormsOf(secret)];
+}
+
 /**
- * The ways in which programs print a secret: as it is, after a shell's word splitting, line by line, and in JSON, URL and base64 encoding. In a JSON object,
- * the fields that look private count too.
+ * The ways in which programs print a secret: as it is, after a shell's word splitting, line by line, and in JSON, URL and base64 encoding. The passwords in it
+ * count too, and so do the fields of a JSON object that look private.
  */
 export function formsOf(secret: string): readonly string[] {
+  if (secret === '') return [];
   const lines = secret
     .split('\n')
     .map((line) => line.trim())
     .filter(({ length }) => length >= LINE_CHARACTERS_MIN);
-  const encoded = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret), Buffer.from(secret).toString('base64')];
-  return [secret, secret.trim().replace(/\s+/g, ' '), ...lines, ...encoded, ...privateFieldsOf(secret).flatMap(formsOf)].filter((form) => form !== '');
+  const encoded = [secret, ...lines.flatMap(passwordsIn)].flatMap((value) => [value, ...encodingsOf(value)]);
+  return [...encoded, secret.trim().replace(/\s+/g, ' '), ...lines, ...privateFieldsOf(secret).flatMap(formsOf)].filter((form) => form !== '');
 }
 
 /** A line that unrelated files have too: a PEM boundary, a section heading, or a short setting such as `type = s3`. */
 export function isCommonLine(line: string): boolean {
+  // Padded base64 looks like a setting without a value.
+  if (line.length % 4 === 0 && /^[\w-]+=$/.test(line)) return false;
   const [, name = '', value = ''] = /^([\w.-]+)(?: ?= ?|: |:$)(.*)$/.exec(line) ?? [];
   if (name === '') return /^(?:-----(?:BEGIN|END) [A-Z\d ]+-----|\[[\w .-]+\])$/.test(line);
   return !PRIVATE_NAME.test(name) && /^(?!.{13})(?:[a-z]+\d?(?:[./-][a-z\d]+)*|\d{0,5})$/.test(value);
