@@ -6,6 +6,7 @@ import { requestFreeing } from './approved-records.ts';
 import type { FreeRequest, FreeResult } from './contract.ts';
 import type { Entry } from './engine/catalog.ts';
 import type { Unlocked } from './engine/storage-node.ts';
+import { SYSTEM_PREFIX } from './engine/version.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { ObjectStore } from './object-store.ts';
 import { counted } from './wording.ts';
@@ -39,10 +40,12 @@ export class Freeing {
         ? new ObjectStore(node).uploadEntries(isChosen)
         : (what === 'purged' ? trashed(true) : [...trashed(false), ...node.catalog.retiredUnder(name)]).filter((entry) => isChosen(entry.name));
     const ids = entries.map(({ id }) => id);
-    const result = { versions: ids.length, bytes: entries.reduce((sum, { size }) => sum + size, 0), request: null };
+    // Deletion markers and the store's own records are freed too, but are not versions that a user could restore.
+    const versions = what === 'uploads' ? ids.length : entries.filter((entry) => !entry.deleted && !entry.name.startsWith(SYSTEM_PREFIX)).length;
+    const result = { versions, bytes: entries.reduce((sum, { size }) => sum + size, 0), request: null };
     if (dryRun || ids.length === 0) return result;
     if (what === 'uploads') return node.writer.purge(ids, { acceptRisk: true }).then(() => result);
-    const summary = `free ${counted(ids.length, what === 'purged' ? 'purged version' : 'old version')} (${formatBytes(result.bytes)}) for good`;
+    const summary = `free ${counted(versions, what === 'purged' ? 'purged version' : 'old version')} (${formatBytes(result.bytes)}) for good`;
     return { ...result, request: (await this.#request(ids, `${summary}${reason === undefined ? '' : `: ${reason}`}`)).request };
   }
 

@@ -86,6 +86,9 @@ test('status accounts for old versions, purged versions and uploads, and each is
     await eventually(async () => expect(await sizes()).toEqual([56_000, ...left]));
   }
   await eventually(() => expect([a, b, c].map(chunkCount)).toEqual([2, 2, 2]));
+  await store(a, 'rm', 'docs/x');
+  expect((await store(a, 'prune', '--old-versions', 'docs', '--dry-run')).out).toContain('1 old version ');
+  await store(a, 'restore', 'docs/x');
   expect(await json(a, 'retention', 'docs/', '2d')).toMatchObject({ folders: [{ folder: 'docs', keepMs: 172_800_000 }] });
   expect((await store(a, 'retention', 'docs/sub', '2d')).err).toContain('not a top-level folder');
 });
