@@ -128,9 +128,11 @@ describe('authority', { timeout: 120_000 }, () => {
     for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint', 'S3 credentials']) expect(err).toContain(what);
     expect(codes()).toEqual(expect.arrayContaining(['WORKFLOW_SUSPENDED', 'ALERT_RECEIVERS_SUSPENDED']));
     expect((await keyless(0).call('workflows.list', {})).workflows.find(({ name }) => name === 'cards').nextAt).toBeNull();
+    expect((await keyless(0).call('alerts.rules', {})).suspended).toContain('kim');
     expect(await scrape(token)).toBe(401);
     const client = new S3Client({ endpoint: s3.urls[0], region: 'us-east-1', credentials: { ...s3 } });
     await expect(client.send(new ListBucketsCommand())).rejects.toThrow('The credentials have ended');
+    expect((await mesh.agents[0].robonet(['store', 's3', '--dry-run'])).out).toContain('replace the credentials');
     client.destroy();
     expect((await keyless(0).call('s3.enable', {})).secretAccessKey).not.toBe(s3.secretAccessKey);
     expect(codes()).not.toContain('S3_CREDENTIALS_ENDED');

@@ -36,8 +36,10 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
   const columns = ['ID', 'RULE', 'SEVERITY', 'STATE', 'STARTED', 'SUMMARY'].map((heading) => ({ heading }));
   output.line(...(rows.length === 0 ? ['No alerts are firing.'] : renderTable(columns, rows, output.palette.dim)));
   output.line(...silences.map((each) => `Silence ${printable(each.id)}: ${scopeOf(each)}`));
-  if (!output.json && (await client.call('alerts.rules', {}, { signal })).receivers.length === 0)
-    output.note('Alerts are not sent anywhere yet. To add a receiver, see `robonet alerts apply --help`.');
+  if (output.json) return undefined;
+  const { receivers, suspended } = await client.call('alerts.rules', {}, { signal });
+  if (receivers.length === 0) output.note('Alerts are not sent anywhere yet. To add a receiver, see `robonet alerts apply --help`.');
+  else if (suspended !== undefined) output.note(printable(`Alerts are not sent: ${suspended}. See \`robonet alerts rules\`.`));
   return undefined;
 }
 

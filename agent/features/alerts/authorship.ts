@@ -35,6 +35,7 @@ interface Stored {
 }
 
 const hasSecret = (receiver: Receiver): boolean => 'secret' in receiver && receiver.secret !== undefined;
+const sendsAnything = ({ receivers, heartbeat }: AlertSettings): boolean => receivers.length > 0 || heartbeat !== undefined;
 const subjectOf = (settings: object): string => `${NAME} ${createHash('sha256').update(JSON.stringify(settings)).digest('hex')}`;
 
 export const silenceSubject = (id: string, { rule, aid, until }: Silence): string => `${SILENCE}${JSON.stringify([id, rule, aid, until])}`;
@@ -143,8 +144,14 @@ export class Authorship {
 
   dependants(holder: Holder): Dependant[] {
     const stored = storedIn(this.#platform);
-    const ends = dependsOn(stored?.author, holder) && stored?.settings.receivers.length !== 0;
+    const ends = stored !== undefined && dependsOn(stored.author, holder) && sendsAnything(stored.settings);
     return ends ? [{ what: 'the delivery of alerts', ends, next: 'robonet alerts adopt' }] : [];
+  }
+
+  /** Why neither alerts nor the heartbeat are sent, or null. */
+  get suspension(): string | null {
+    const stored = storedIn(this.#platform);
+    return stored === undefined || !sendsAnything(stored.settings) ? null : this.#platform.authority.rightsOf(stored.author, stored.subject).ended;
   }
 
   problems(): readonly Problem[] {
@@ -167,8 +174,8 @@ export class Authorship {
 
   #receiverProblems(): readonly Problem[] {
     const stored = storedIn(this.#platform);
-    if (stored === undefined || stored.settings.receivers.length === 0) return [];
-    const { ended } = this.#platform.authority.rightsOf(stored.author, stored.subject);
+    if (stored === undefined) return [];
+    const ended = this.suspension;
     const suspended = { code: 'ALERT_RECEIVERS_SUSPENDED', severity: 'warning', scope: 'mesh', next: ADOPT } as const;
     if (ended !== null) return [{ ...suspended, text: `no alerts are sent: ${ended}` }];
     if (!stored.settings.receivers.some(hasSecret)) return [];

@@ -38,6 +38,7 @@ const inEffect = z.object({
   receivers: z.array(z.string()),
   repeatMs: z.number(),
   heartbeat: z.string().optional().describe('its host'),
+  suspended: z.string().optional().describe('why the receivers and the heartbeat get nothing'),
   unsetSecrets: z.array(z.string()).optional().describe('secrets that a receiver names and that are not set'),
 });
 const applied = inEffect.extend({

@@ -89,6 +89,7 @@ function print(inEffect: OutputOf<Api['alerts.rules']>, output: Output): undefin
   output.line(...renderTable(columns, rows, output.palette.dim), '');
   output.line(`Receivers: ${printable(inEffect.receivers.join(', ')) || 'none'}. Alerts repeat every ${formatDuration(inEffect.repeatMs)}.`);
   if (inEffect.heartbeat !== undefined) output.line(`Heartbeat: ${printable(inEffect.heartbeat)}, every ${formatDuration(LIMITS.heartbeatMs)}.`);
+  if (inEffect.suspended !== undefined) output.line(printable(`Nothing is sent: ${inEffect.suspended}. Take them over with \`robonet alerts adopt\`.`));
   for (const name of output.json ? [] : (inEffect.unsetSecrets ?? []))
     output.complain(
       printable(`warning: the secret ${name} is not set, so its receivers get no alerts. Run \`robonet secret set ${name} --on NODE\` for the voters.`),

@@ -124,7 +124,10 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `there is no alert '${id}'`);
         return { pending: pendingOf(alert, store.settings) };
       },
-      'alerts.rules': () => inEffect(platform, store.settings),
+      'alerts.rules': async () => {
+        const { suspension } = authorship;
+        return { ...(await inEffect(platform, store.settings)), ...(suspension !== null && { suspended: suspension }) };
+      },
       'alerts.source': () => ({ source: store.settings.source }),
       'alerts.apply': ({ settings, dryRun }, { principal }) => apply(settings as AlertSettings, principal, dryRun),
       'alerts.restore': async ({ dryRun }, { principal }) => apply(await authorship.previous(), principal, dryRun),

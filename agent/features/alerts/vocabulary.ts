@@ -190,11 +190,11 @@ export const vocabulary: Vocabulary = {
       ],
       also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned',
       input: () => ({}),
-      answer: ({ rules, receivers, unsetSecrets = [] }) => ({
+      answer: ({ rules, receivers, suspended, unsetSecrets = [] }) => ({
         text: `${listing(
           'alert rule',
           rules.map(({ name }) => name),
-        )} ${listing('receiver', receivers)}${unsetSecrets.length === 0 ? '' : ` A receiver needs a secret that is not set: ${listOf(unsetSecrets)}.`}`,
+        )} ${listing('receiver', receivers)}${suspended === undefined ? '' : ` Nothing is sent: ${suspended}.`}${unsetSecrets.length === 0 ? '' : ` A receiver needs a secret that is not set: ${listOf(unsetSecrets)}.`}`,
         rows: rules.map((rule) => ({ rule: rule.name, when: conditionOf(rule), severity: rule.severity })),
       }),
     }),

@@ -66,7 +66,11 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   const rows = backups.map((backup) => [
     backup.host,
     backup.path,
-    backup.schedule === null ? 'by hand' : `every ${formatLimit(backup.schedule.everyMs)}, by ${backup.schedule.author}`,
+    backup.schedule === null
+      ? 'by hand'
+      : backup.schedule.ended === null
+        ? `every ${formatLimit(backup.schedule.everyMs)}, by ${backup.schedule.author}`
+        : 'suspended',
     lastGoodText(backup, now),
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
   ]);

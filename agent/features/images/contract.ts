@@ -103,6 +103,7 @@ export const contract = {
     },
   },
   operations: { 'images.setup': { summary: 'Install Podman and btrfs-progs.', risk: 'policy', input: z.object({}) } },
+  events: { IMAGE_CHANGED: 'an image was pushed or removed' },
   settings,
   errors,
 } as const satisfies Contract;

@@ -15,7 +15,7 @@ import { LocalImages } from './local-images.ts';
 import { readAll } from './manifests.ts';
 
 export function start(platform: Platform): Service<'images'> {
-  const { health, store } = platform;
+  const { authority, health, store } = platform;
   const library = new Library(platform);
   const local = new LocalImages(platform, library);
   const collector = new Collector(platform, library);
@@ -34,12 +34,20 @@ export function start(platform: Platform): Service<'images'> {
         return digests.filter((digest) => !objects.has(objectOf(digest)));
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
-      'images.tag': ({ image, digest }, { principal }) =>
-        library.tag(image, digest, platform.authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal)),
+      'images.tag': async ({ image, digest }, { principal }) => {
+        const pin = await library.tag(image, digest, authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal));
+        authority.record(principal, { code: 'IMAGE_CHANGED', severity: 'info', text: `the image ${image} was pushed`, data: { digest } });
+        return pin;
+      },
       'images.put-files': async ({ files, dryRun }, { body }) => ({
         digest: await library.putFiles(files ?? validate(bundle, JSON.parse((await readAll(body, LIMITS.bundleBytesMax)).toString() || 'null')), dryRun),
       }),
-      'images.prune': ({ image, dryRun }) => collector.prune(image, dryRun),
+      'images.prune': async ({ image, dryRun }, { principal }) => {
+        const removed = await collector.prune(image, dryRun);
+        for (const { name, digest } of dryRun ? [] : removed)
+          authority.record(principal, { code: 'IMAGE_CHANGED', text: `the image ${name} was removed`, data: { digest } });
+        return removed;
+      },
     },
     operations: {
       'images.setup': async () => {

@@ -38,12 +38,18 @@ export const access = endpointStatusSchema.extend({ region: z.string(), accessKe
 export const contract = {
   errors,
   events: {
-    S3_KEY_CHANGED: 'an S3 key was added or removed',
+    S3_KEY_CHANGED: 'an S3 key was added or removed, or the S3 credentials were replaced',
     S3_CREDENTIALS_ENDED: 'somebody who was shown the S3 credentials has lost their rights; rotate them',
     S3_CREDENTIALS: 'The S3 credentials derive from a key that a removed node had. They keep working until you rotate them.',
   },
   api: {
-    's3.status': { summary: 'The S3 endpoint of this node.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: endpointStatusSchema },
+    's3.status': {
+      summary: 'The S3 endpoint of this node.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: endpointStatusSchema.extend({ ended: z.string().optional().describe('why the credentials are refused; `s3.enable` then replaces them') }),
+    },
     's3.enable': {
       summary: 'Start or move the S3 endpoint, and return the credentials. Without `listen`, a running endpoint stays as it is.',
       role: 'admin',

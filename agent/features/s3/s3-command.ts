@@ -31,9 +31,9 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
   const wanted = listenSettings(invocation, S3_PORT);
   const isGiven = (['listen', 'tls', 'tlsCert'] as const).some((name) => invocation.value(name) !== undefined) || wanted.allowedHosts.length > 0;
   if (isDryRun) {
-    const isKept = !isGiven && (await client.call('s3.status', {}, { signal })).enabled;
-    const endpoint = isKept ? 'leave the S3 endpoint as it is' : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;
-    return sayWould({ output }, endpoint, ...(rotate ? ['replace the credentials on all nodes'] : []));
+    const { enabled, ended } = await client.call('s3.status', {}, { signal });
+    const endpoint = enabled && !isGiven ? 'leave the S3 endpoint as it is' : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;
+    return sayWould({ output }, endpoint, ...(rotate || ended !== undefined ? ['replace the credentials on all nodes'] : []));
   }
   const access = await client.call('s3.enable', { listen: isGiven ? wanted : undefined, rotate }, { signal, timeoutMs: 0 });
   const { urls, region, accessKeyId, secretAccessKey, certificate } = access;

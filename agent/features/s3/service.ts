@@ -61,7 +61,10 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
   await endpoint.restore();
   return {
     api: {
-      's3.status': () => endpoint.status(),
+      's3.status': () => {
+        const { ended } = holders;
+        return { ...endpoint.status(), ...(ended !== null && { ended }) };
+      },
       's3.enable': async ({ listen, rotate: isAsked }, { principal }) => {
         await objects.open();
         const rotate = isAsked || holders.ended !== null;
@@ -69,6 +72,7 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         const status = isKept ? endpoint.status() : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
         if (rotate) await sourceKey.put('', await objects.activeKey());
         if (rotate) await generation.put('', ((await generation.get(''))?.value ?? 0) + 1).then(forget);
+        if (rotate) platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: 'the S3 credentials were replaced' });
         await holders.add(principal, rotate);
         return { ...status, region: REGION, ...(await credentials()) };
       },
