@@ -82,8 +82,10 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const unlock = await lockFolder(path);
   collectBuffersEarly();
   const startedAt = Date.now();
-  const [result, volumes] = await run
-    .run()
+  // So that a first run that is killed is listed. If this fails, the record of the result says so.
+  const begun = known === null ? client.call('backups.record', place).catch(() => null) : Promise.resolve(null);
+  const [result, volumes] = await begun
+    .then(() => run.run())
     .then(async (objects) => {
       const { keep, time: dated } = objects.generation;
       // Both kinds of generation get the corrected time if this computer's clock is behind.
@@ -112,6 +114,7 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
     output.complain(
       ...rest.repaired.map((name) => printable(`repaired: ${name}`)),
       ...rest.lost.map((name) => printable(`damaged beyond repair: an older version of ${name}`)),
+      ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0 ? ['damaged beyond repair: an earlier generation of volumes'] : []),
       ...(failure === undefined ? [] : [printable(`${failure.cause}. ${failure.next}`)]),
     );
   if (lost.wasEmptied && !output.json) output.complain(printable(`${path} held a backup at the last run and was empty now, so it has no earlier generations`));

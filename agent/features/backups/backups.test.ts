@@ -152,6 +152,44 @@ test('a run that fails at any write leaves every object restorable, and the next
   }
 });
 
+test('a first run is listed before it has finished', async () => {
+  await put('doc', 'x');
+  const { write } = BackupFolder.prototype;
+  let during;
+  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(async function (...values) {
+    during = (await store('backups')).out;
+    return write.apply(this, values);
+  });
+  await store('backup', path('first'));
+  expect(during).toMatch(/the first run to .*first on a has not finished/);
+  expect((await store('backups')).out).not.toContain('has not finished');
+});
+
+test('a version that is current again is copied again when a lower --keep has deleted its file', async () => {
+  const folder = path('returned');
+  await put('doc', 'first');
+  await store('backup', folder);
+  const { version } = await put('doc', 'second');
+  await store('backup', folder);
+  await (await (await a.platform('backups').use('objects')).open()).purge('f/doc', version);
+  expect((await store('backup', folder, '--keep', '1')).code).toBe(0);
+  expect(await restored(folder)).toEqual({ doc: 'first' });
+});
+
+test('--as-of names a generation that it passes over because of a date in the future', async () => {
+  const folder = path('future');
+  await put('doc', 'first');
+  await store('backup', folder);
+  await putWithClockOff(40 * 86_400_000, 'doc', 'second');
+  await store('backup', folder);
+  const restore = () => store('restore', '--from', folder, '--as-of', new Date().toISOString(), '--dry-run');
+  expect(await restore()).toMatchObject({ code: 2, out: expect.stringContaining('generation 2: dated in the future') });
+  await put('doc', 'third');
+  await store('backup', folder);
+  expect(await restore()).toMatchObject({ code: 0, err: expect.stringContaining('restoring generation 3') });
+  expect((await store('get', 'f/doc', '-', '--as-of', new Date().toISOString())).out).toBe('third');
+});
+
 test('an object that is purged during a run is no failure', async () => {
   await put('temporary', 'x');
   const { write } = BackupFolder.prototype;

@@ -83,7 +83,13 @@ export const contract = {
       output: z.array(destination),
     },
     'backups.find': { summary: "The backup in a folder of the client's computer.", role: 'viewer', risk: 'read', input: place, output: destination.nullable() },
-    'backups.record': { summary: 'Record how a run has ended.', role: 'admin', risk: 'write', input: place.extend({ outcome }), output: z.null() },
+    'backups.record': {
+      summary: 'Record how a run has ended, or without an outcome that the first run has begun.',
+      role: 'admin',
+      risk: 'write',
+      input: place.extend({ outcome: outcome.optional() }),
+      output: z.null(),
+    },
     'backups.unknown-versions': {
       summary: 'The versions that the store has no record of, not even of their purge.',
       role: 'viewer',

@@ -39,6 +39,14 @@ test('verification goes round all files, also those larger than its budget', () 
   expect([due(''), due('1'), due('3')]).toEqual([['0', '1'], ['2', '3'], ['0', '1']]); // prettier-ignore
 });
 
+test('verification returns to old files although each run adds more than it reads', () => {
+  const fileOf = (time) => ({ version: String(time).padStart(12, '0') + hash('md5', String(time)).slice(0, 20), size: 1 });
+  const range = (from, length) => Array.from({ length }, (_, index) => fileOf(from + index));
+  const [old, read] = [range(0, 10), []];
+  for (let run = 1; run <= 40; run += 1) read.push(...dueForVerification([...old, ...range(100 * run, 10)], read.at(-1)?.version ?? '', 5));
+  for (const file of old) expect(read.slice(-50)).toContain(file);
+});
+
 test('a schedule is overdue after two intervals, also without a good run or with one dated in the future', () => {
   const now = 100 * DAY;
   const schedule = { everyMs: DAY, since: 0, ended: null };

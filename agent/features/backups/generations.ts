@@ -78,11 +78,12 @@ export function expired(oldestFirst: readonly GenerationHead[], keep: number): n
 
 /** The files to read back in this run: those after the cursor, round the end, until the budget is used. */
 export function dueForVerification(files: readonly Entry[], cursor: string, budgetBytes: number): Entry[] {
-  const sorted = files.toSorted((a, b) => (a.version < b.version ? -1 : 1));
+  // By the random end of a version. In the order of time, the cursor would follow the new files and never return to the old ones.
+  const keyOf = (version: string): string => version.slice(-8) + version;
+  const sorted = files.toSorted((a, b) => (keyOf(a.version) < keyOf(b.version) ? -1 : 1));
+  const isAfter = ({ version }: Entry): boolean => keyOf(version) > keyOf(cursor);
   let left = budgetBytes;
-  return [...sorted.filter(({ version }) => version > cursor), ...sorted.filter(({ version }) => version <= cursor)].filter(
-    ({ size }) => (left -= size) + size > 0,
-  );
+  return [...sorted.filter(isAfter), ...sorted.filter((file) => !isAfter(file))].filter(({ size }) => (left -= size) + size > 0);
 }
 
 export function totalBytes(entries: readonly Entry[]): number {

@@ -60,13 +60,14 @@ export class Inventory {
   }
 
   /** Deletes a file only because a generation that is deleted lists it. The generation goes last, so an interrupted prune is resumed. */
-  async prune(keep: number): Promise<number[]> {
+  async prune(keep: number, onRemove?: (version: string) => void): Promise<number[]> {
     const numbers = this.expired(keep);
     for (const number of numbers) this.#heads.delete(number);
     for (const [version, { generation }] of this.#files) {
       if (this.#heads.has(generation) || this.isPromised(version)) continue;
       await this.#folder.remove(version);
       this.#files.delete(version);
+      onRemove?.(version);
     }
     for (const number of numbers) await this.#folder.removeGeneration(number);
     return numbers;

@@ -75,6 +75,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
   ]);
   table(['ON', 'FOLDER', 'RUNS', 'LAST GOOD', 'SIZE'], rows);
+  for (const { host, path: folder } of backups.filter(({ schedule, lastGood, lastFailure }) => (schedule ?? lastGood ?? lastFailure) === null))
+    output.line('', printable(`the first run to ${folder} on ${host} has not finished`), '  If it was interrupted, run it again; it resumes.');
   for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? [])) output.line('', printable(text), printable(`  ${next}`));
 }
 

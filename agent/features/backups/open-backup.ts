@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/features/objects/engine/errors.ts';
 import { StoreKey } from '#agent/features/objects/engine/store-key.ts';
+import { isInFuture } from '#agent/features/objects/history.ts';
 import { readKey } from '#agent/features/objects/key-command.ts';
 import { patient, rethrowLocal } from '#agent/features/objects/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -23,17 +24,24 @@ export async function openBackup(path: string, invocation: Invocation, context: 
   return folder;
 }
 
-/** The newest generation that fits, and the damaged ones after it. */
+interface Skipped {
+  readonly number: number;
+  readonly why: 'damaged' | 'dated in the future';
+}
+
+/** The newest generation that fits, and the later ones that might have fitted too. */
 export async function chooseGeneration(
   folder: BackupFolder,
   wanted: number | undefined,
   asOf = Infinity,
-): Promise<{ generation: Generation; skipped: number[] }> {
-  const [numbers, skipped] = [await folder.numbers(), [] as number[]];
+): Promise<{ generation: Generation; skipped: Skipped[] }> {
+  const [numbers, skipped] = [await folder.numbers(), [] as Skipped[]];
   for (const number of numbers.toReversed().filter((each) => wanted === undefined || each === wanted)) {
     const { generation } = await folder.readGeneration(number);
-    if (generation === undefined) skipped.push(number);
+    if (generation === undefined) skipped.push({ number, why: 'damaged' });
     else if ((generation.time ?? 0) <= asOf) return { generation, skipped };
+    else if (isInFuture(generation.time ?? 0, Date.now())) skipped.push({ number, why: 'dated in the future' });
+    else skipped.length = 0; // those after this one are too late as well
   }
   if (numbers.length === 0)
     throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {

@@ -82,12 +82,14 @@ export class Registry {
   }
 
   /**
-   * A folder that never held a backup and has no schedule is a typing mistake, and is not remembered.
+   * A folder in which no run has begun and that has no schedule is a typing mistake, and is not remembered.
    * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
    */
-  async record(place: Location, outcome: Outcome, isUnattended: boolean): Promise<void> {
+  async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean): Promise<void> {
     const [where, known, at] = [location.parse(place), this.find(place), this.#platform.clock.now().wall];
-    if ('good' in outcome) {
+    if (outcome === undefined) {
+      if (known === undefined) await this.#results.put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
+    } else if ('good' in outcome) {
       const earlier = isUnattended ? known?.lastGood : undefined;
       const findings = { repaired: outcome.good.repaired + (earlier?.repaired ?? 0), wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true };
       await this.#results.put(keyOf(where), { ...where, lastGood: { ...outcome.good, ...findings, at }, lastFailure: null });

@@ -67,7 +67,9 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     );
   });
   const verified = [...report.done.map(({ name }) => name), ...(onlyMissing ? [] : report.unchanged)];
-  report.failed.push(...skipped.map((number) => ({ name: `generation ${number}`, error: `damaged; generation ${generation.number} was used instead` })));
+  report.failed.push(
+    ...skipped.map(({ number, why }) => ({ name: `generation ${number}`, error: `${why}; generation ${generation.number} was used instead` })),
+  );
   const buckets = await restoreBuckets(client, listedBuckets, isDryRun, context);
   report.failed.push(...buckets.failed);
   would.push(...buckets.restored.map((name) => `restore bucket ${name}`));

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
+import { writtenAt } from '#agent/features/objects/history.ts';
 import { latestUnder, objectsUnder } from '#agent/features/objects/names.ts';
 import { type Advance, counting, transfer, type TransferReport } from '#agent/features/objects/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -62,7 +63,7 @@ export class BackupRun {
     this.#client.noteChange();
     const { inventory, present, objects, carried, next } = await this.#plan();
     // Pruning comes first too, so that a lower --keep makes room on a full disk.
-    const pruned = await inventory.prune(next.keep);
+    const pruned = await inventory.prune(next.keep, (version) => present.delete(version));
     await inventory.repair();
     const promised = inventory.files().filter(({ version }) => inventory.isPromised(version));
     const verifiedBytes = await this.#verify(inventory.files(), present);
@@ -115,7 +116,8 @@ export class BackupRun {
     const planned = { ...plan(earlier, listed, carried), buckets };
     const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
     // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
-    const time = objects.reduce((latest, { version, storedAt }) => (present.has(version) ? latest : Math.max(latest, storedAt)), Date.now());
+    const now = Date.now();
+    const time = objects.reduce((latest, object) => (present.has(object.version) ? latest : Math.max(latest, writtenAt(object, now))), now);
     const next =
       newest !== undefined && hasSameVersions(newest.entries, planned.entries) && isDeepStrictEqual(newest.buckets ?? [], buckets)
         ? { ...newest, keep }

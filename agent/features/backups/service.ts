@@ -43,7 +43,7 @@ export function start(platform: Platform): Service<'backups'> {
       'backups.record': async ({ outcome, ...place }) => {
         const where = locationOf(place);
         await registry.record(where, outcome, scheduler.isUnattended(where));
-        scheduler.reported(where);
+        if (outcome !== undefined) scheduler.reported(where);
         return null;
       },
       'backups.unknown-versions': async ({ versions }) => {

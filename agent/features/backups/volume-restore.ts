@@ -72,7 +72,10 @@ async function archivesIn(
   asOf: number | undefined,
 ): Promise<Pick<Outcome, 'failed'> & { archives: Map<string, Entry[]> }> {
   const { generation, skipped } = await chooseGeneration(folder, number, asOf).catch(rethrowLocal);
-  const failed = skipped.map((each) => ({ name: `generation ${each} of volumes`, error: `damaged; generation ${generation.number} was used instead` }));
+  const failed = skipped.map((each) => ({
+    name: `generation ${each.number} of volumes`,
+    error: `${each.why}; generation ${generation.number} was used instead`,
+  }));
   return { archives: Map.groupBy(generation.entries, ({ name }) => name), failed };
 }
 

@@ -6,16 +6,13 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { HOUR } from '#core/time/time.ts';
 import type { ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
+import { versionAt } from './history.ts';
 import { removeObjects } from './mirror.ts';
 import { asFolder, historyUnder } from './names.ts';
 import { finish, patient, transfer, type TransferReport } from './transfer.ts';
 import { counted } from './wording.ts';
-
-/** A version that is further ahead was dated by a wrong clock. */
-const CLOCK_TOLERANCE_MS = HOUR;
 
 interface State {
   readonly isFolder: boolean;
@@ -26,28 +23,22 @@ interface State {
   readonly unknown: TransferReport['failed'];
 }
 
-/** For a name whose oldest retained version is later than the wanted time. Undefined if that version created the name. */
-function whyUnknown({ previousAt, storedAt }: ObjectInfo): string | undefined {
-  if (previousAt !== undefined) return 'its earlier versions have expired or were freed; a backup may have them';
-  return storedAt > Date.now() + CLOCK_TOLERANCE_MS ? 'it is dated in the future; choose a version from `robonet store versions`' : undefined;
-}
-
 export async function stateAt(client: AgentClient, name: string, time: number, { signal }: VerbContext): Promise<State> {
   const all = await historyUnder(client, name, signal);
-  const versionOf = (versions: readonly ObjectInfo[] = []): ObjectInfo | undefined => versions.find(({ storedAt }) => storedAt <= time);
-  const isFolder = name.endsWith('/') || versionOf(all.get(name))?.deleted !== false;
+  const now = Date.now();
+  const own = versionAt(all.get(name) ?? [], time, now);
+  const isFolder = name.endsWith('/') || own.version?.deleted !== false;
   const history = new Map([...all].filter(([each]) => (isFolder ? each.startsWith(asFolder(name)) : each === name)));
-  const versions = [...history.values()].map(versionOf);
-  const objects = versions.flatMap((version) => (version?.deleted === false ? [version] : []));
-  if (objects.length === 0)
-    throw new Fault(errors['RN-OBJECT-001'], `the store has no version of "${name}" from ${formatLocal(time).slice(0, 19)}`, {
+  const found = [...history].map(([each, versions]) => ({ each, ...versionAt(versions, time, now) }));
+  const objects = found.flatMap(({ version }) => (version?.deleted === false ? [version] : []));
+  const unknown = found.flatMap(({ each, whyUnknown: error }) => (error === undefined ? [] : [{ name: each, error }]));
+  if (objects.length === 0) {
+    const why = own.whyUnknown ?? (unknown[0] && `${unknown[0].name}: ${unknown[0].error}`);
+    const what = `the store has no version of "${name}" from ${formatLocal(time).slice(0, 19)}`;
+    throw new Fault(errors['RN-OBJECT-001'], why === undefined ? what : `${what} (${why})`, {
       next: 'Choose a later time. Versions that have expired may be in a backup: `robonet store restore --from FOLDER --as-of TIME`.',
     });
-  const unknown = [...history].flatMap(([each, retained]) => {
-    const oldest = retained.at(-1);
-    const error = oldest !== undefined && oldest.storedAt > time ? whyUnknown(oldest) : undefined;
-    return error === undefined ? [] : [{ name: each, error }];
-  });
+  }
   return { isFolder, objects, history, unknown };
 }
 

@@ -21,6 +21,7 @@ const FOLDER_MODE_BITS = 0o3777;
 const LINK_BYTES_MAX = 4_095;
 const FILE_NAME_BYTES_MAX = 255;
 const LOCK_RETRY_MS = 50;
+const CLOCK_SKEW_MS = 60_000;
 
 /** Refuses a name that would lead outside the target folder. */
 export function safeParts(relative: string): string[] {
@@ -74,6 +75,8 @@ export async function compare(path: string, object: ObjectInfo, content: Content
       next: 'Choose another path, or - for standard output.',
     });
   if (found.isSymbolicLink() === isLink(object) && (await content.matches(path, found, object).catch(ignoreUnreadable))) return 'current';
+  // A date in the future would make every local edit look older.
+  if (mtimeOf(object) > Date.now() + CLOCK_SKEW_MS) return 'newer';
   return found.mtimeMs < mtimeOf(object) && !isSameTime(mtimeOf(object), found.mtimeMs) ? 'outdated' : 'newer';
 }
 

@@ -6,6 +6,7 @@ import { isStoreInUse, KEY_RECORD } from './usage.ts';
 const FOR_BACKUPS = [
   'as-of.ts',
   'change-command.ts',
+  'history.ts',
   'key-command.ts',
   'names.ts',
   'options.ts',

@@ -187,6 +187,14 @@ test('a name without a version from that time is reported and not deleted', asyn
   expect(await names('aged')).toContain('aged/freed');
 });
 
+test('a local edit is kept although the stored file is dated in the future', async () => {
+  sh('mkdir ahead; echo stored > ahead/a.txt; touch -d "40 days" ahead/a.txt');
+  await store('put', path('ahead'));
+  sh('echo edited > ahead/a.txt');
+  const { kept } = await json('get', 'ahead', path('ahead'));
+  expect(readFileSync(kept[0].keptAs, 'utf8')).toBe('edited\n');
+});
+
 test('a local file that was edited without a change of its date is kept', async () => {
   sh('mkdir tagged; echo photo > tagged/a.jpg; touch -d 2020-01-01 tagged/a.jpg');
   await store('put', path('tagged'));

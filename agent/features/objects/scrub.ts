@@ -18,7 +18,13 @@ export async function* scrubMesh({ streams }: Platform, { env, cluster, replicat
   await replicator.pullAll();
   const before = cluster.reachable();
   const progress = new Map<string, ScrubProgress>();
-  const skipped = env.members().flatMap(({ id, name }) => (before.some((node) => node.id === id) ? [] : [name]));
+  const skipped = new Set<string>();
+  // A node that is rebuilding its index does not know all of its copies.
+  const skipUnable = (): void => {
+    const able = cluster.reachable().filter(({ report }) => (report.index ?? 'complete') === 'complete');
+    for (const { id, name } of env.members()) if (!able.some((node) => node.id === id)) skipped.add(name);
+  };
+  skipUnable();
   let done = false;
   let unreadable: readonly Entry[] = [];
   const scrubbing = before
@@ -28,18 +34,20 @@ export async function* scrubMesh({ streams }: Platform, { env, cluster, replicat
         for await (const latest of streams.open(id, 'objects.scrub-node', {}, { signal })) progress.set(id, latest);
       } catch (error) {
         if (!isFault(error)) throw error;
-        skipped.push(name);
+        skipped.add(name);
       }
     });
   const finished = Promise.all(scrubbing).then(async () => {
     await replicator.openWrites();
     // Each node verified only its own copies, and may have counted on others that have turned out damaged since.
     unreadable = await repair.findUnreadable();
+    // A node without the key has no stream that would fail when it goes away.
+    skipUnable();
     done = true;
   });
   yield* snapshots(finished, () => ({
     done,
-    skipped,
+    skipped: [...skipped],
     checkedBytes: [...progress.values()].reduce((sum, { checkedBytes }) => sum + checkedBytes, 0),
     ...namesOf(unreadable),
     damaged: before.flatMap(({ id, name, report }) => {

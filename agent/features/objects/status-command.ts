@@ -81,7 +81,7 @@ export async function scrub(invocation: Invocation, context: VerbContext): Promi
       ),
       ...unavailable.map((name) => `no intact copy is reachable: ${name}${onlyOldVersions.includes(name) ? ' (old versions only)' : ''}`),
       ...(unlisted === 0 ? [] : [`and of ${counted(unlisted, 'more name')}`]),
-      ...skipped.map((name) => `not checked: ${name} is unreachable`),
+      ...skipped.map((name) => `not checked: ${name} is unreachable, lacks its disk or is rebuilding its index`),
     ];
     output.line(`verified ${formatBytes(checkedBytes)}${findings.length === 0 ? '; no damage found' : ''}`, ...findings.map(printable));
     return unavailable.length + skipped.length > 0 ? EXIT.failed : EXIT.ok;

@@ -2,7 +2,7 @@
 import type { Environment } from './environment.ts';
 
 /** A board without a real-time clock starts before this. */
-const PLAUSIBLE_FROM = Date.UTC(2025, 0, 1);
+export const PLAUSIBLE_FROM = Date.UTC(2025, 0, 1);
 /** A node uses its own clock while it is this close to the median. */
 const TOLERANCE_MS = 5_000;
 

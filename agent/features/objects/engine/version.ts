@@ -73,6 +73,11 @@ export function recordId(time: number, suffix: string): string {
   return Math.floor(time).toString(16).padStart(12, '0') + suffix.slice(0, 20);
 }
 
+/** What the writer's clock showed when the write began. */
+export function timeOfId(id: string): number {
+  return Number.parseInt(id.slice(0, 12), 16);
+}
+
 export function isUploadId(id: string): boolean {
   return id.endsWith(UPLOAD_ID_SUFFIX);
 }
