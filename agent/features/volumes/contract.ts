@@ -10,6 +10,7 @@ const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either
 const isLocal = z.boolean().describe('a new volume is local, unless its service asks for copies');
 const dryRun = z.boolean().default(false);
 const ageMs = z.number().min(0).nullable().describe('time since the holder had the same contents; null if unknown');
+const wall = z.number().min(0).max(8e15).optional().describe("the holder's clock");
 const snapshots = z.array(snapshotId).max(200).readonly();
 
 export const volumeView = z.object({
@@ -155,7 +156,7 @@ export const contract = {
     'volumes.renew': {
       summary: "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
       access: 'member',
-      input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs, isBroken: z.boolean() }),
+      input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs, wall, isBroken: z.boolean() }),
       output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable(), failure: z.string().nullable() }),
     },
     'volumes.swap': {
@@ -176,7 +177,7 @@ export const contract = {
     'volumes.receive': {
       summary: 'Store a btrfs stream from the holder as a snapshot.',
       access: 'member',
-      input: ofService.extend({ epoch: z.int(), snapshot: snapshotId, ageMs }),
+      input: ofService.extend({ epoch: z.int(), snapshot: snapshotId, ageMs, wall }),
       upload: 'bytes',
       output: progress,
     },

@@ -13,7 +13,7 @@ export const snapshotId = z.string().max(60).regex(SNAPSHOT_ID, { error: 'expect
 export const volumeKind = z.enum(['replicated', 'local']);
 export type VolumeKind = z.infer<typeof volumeKind>;
 
-/** The changes on `node` after the time `since`, which a takeover has lost. */
+/** The changes on `node` after the time `since` by its own clock, which a takeover has lost. */
 export const loss = z.object({ node: z.string(), since: z.number(), maxMs: z.number() });
 export type Loss = z.infer<typeof loss>;
 

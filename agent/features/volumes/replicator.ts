@@ -104,7 +104,7 @@ export class Replicator {
     const [newest, peer] = [this.#newest, this.#peer(node)];
     const isBroken = sinceBoot() - (this.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
     const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
-    const request = { service, revision, epoch: this.#epoch, newest: newest?.id ?? null, ageMs, isBroken };
+    const request = { service, revision, epoch: this.#epoch, newest: newest?.id ?? null, ageMs, wall: parts.platform.clock.now().wall, isBroken };
     const before = peer.snapshots;
     const { isPromised, snapshots, failure } = await parts.platform.rpc.call(node, 'volumes.renew', request, { timeoutMs: LIMITS.responseMsMax });
     peer.diskFailure = failure;
@@ -163,7 +163,7 @@ export class Replicator {
         yield piece;
       }
     }
-    const request = { service, epoch: this.#epoch, snapshot: id, ageMs: sinceBoot() - at };
+    const request = { service, epoch: this.#epoch, snapshot: id, ageMs: sinceBoot() - at, wall: parts.platform.clock.now().wall };
     const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
     await Array.fromAsync(parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal })).finally(() => clearTimeout(timer));
   }

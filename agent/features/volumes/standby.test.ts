@@ -42,3 +42,24 @@ test('it leaves a holder that responds, or that may still have its lease', async
     ),
   ).toEqual([false, false, false, false]);
 });
+
+test("a loss is dated by the former holder's clock", async () => {
+  const record = { epoch: 1, holder: 'a', standbys: ['b'], waitMs: 0, isPinned: false, isPaused: false, isDegraded: false, loss: null };
+  const [entry, swap] = [{ value: record, revision: 1 }, vi.fn()];
+  const members = ['a', 'b'].map((aid) => ({ aid, name: aid }));
+  const standby = new Standby({
+    service: 'db',
+    self: 'b',
+    record,
+    entry,
+    read: async () => entry,
+    swap,
+    parts: { platform: { members: { list: () => members }, clock: { now: () => ({ wall: 9e9 }) }, node: { record: vi.fn() } } },
+    lease: { promise: () => true, beforeTakeover: () => 0 },
+    copy: { snapshots: ['1-1-0'], load: vi.fn() },
+    disk: { run: (work) => work() },
+  });
+  standby.renew('a', { epoch: 1, revision: 1, newest: '1-1-0', ageMs: 500, wall: 70_000, isBroken: false });
+  expect(await standby.takeOver(1)).toBe(69_500);
+  expect(swap.mock.calls[0][1].loss).toMatchObject({ node: 'a', since: 69_500 });
+});

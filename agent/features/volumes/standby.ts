@@ -15,12 +15,13 @@ const SPACE_CHECK_BYTES = 16 * 1_024 * 1_024;
 interface Announced {
   readonly epoch: number;
   readonly ageMs: number | null;
+  readonly wall?: number | undefined;
 }
 
 export class Standby {
   readonly #set: LocalSet;
-  /** When the holder of that epoch last had the contents of the newest snapshot. */
-  #matched: { readonly epoch: number; readonly at: number } | undefined;
+  /** When the holder of that epoch last had the contents of the newest snapshot. `wall` is by the holder's clock. */
+  #matched: { readonly epoch: number; readonly at: number; readonly wall: number | undefined } | undefined;
   #receiving: AbortController | undefined;
   /** Why this node's copy cannot be used. */
   #failure: string | null = null;
@@ -121,12 +122,13 @@ export class Standby {
         );
       const { wall } = parts.platform.clock.now();
       const ageMs = this.ageMs === null ? Math.max(0, wall - newest.at) : this.ageMs + LIMITS.transitMs;
+      const since = this.ageMs === null ? newest.at : (this.#matched?.wall ?? wall - ageMs);
       const next = takenOver(value, self, newest.id);
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
-      await this.#set.swap(revision, withLoss(next, { node: value.holder, since: wall - ageMs, maxMs }));
+      await this.#set.swap(revision, withLoss(next, { node: value.holder, since, maxMs }));
       parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'warning', text: `${name} takes over the volumes of ${service} from ${holder}` });
-      return wall - ageMs;
+      return since;
     });
   }
 
@@ -188,8 +190,8 @@ export class Standby {
     );
   }
 
-  #match({ epoch, ageMs }: Announced, now: number): void {
-    if (ageMs !== null) this.#matched = { epoch, at: now - ageMs };
+  #match({ epoch, ageMs, wall }: Announced, now: number): void {
+    if (ageMs !== null) this.#matched = { epoch, at: now - ageMs, wall: wall === undefined ? undefined : wall - ageMs };
   }
 }
 
