@@ -47,7 +47,8 @@ function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered:
     .filter(({ code }) => !isPresence || /^(SERVICE|WORKFLOW|BACKUP|VOLUME|POOL|PLUGIN|NAME)/.test(code))
     .filter(({ nodes, severity }) => severity !== 'notice' && (nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node))))
     .map(({ text }) => text);
-  return texts.length === 0 ? [] : [`the mesh has ${counted(texts.length, 'problem')}: ${listOf(texts, 3)}`];
+  // No count: the list is filtered, and holds only what this node has heard from the others.
+  return texts.length === 0 ? [] : [`the mesh's problems include: ${listOf(texts, 3)}`];
 }
 
 /** The missing values, after the alternatives of an "or" that can be ruled out without them. */

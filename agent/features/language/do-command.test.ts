@@ -26,6 +26,7 @@ const values: Record<string, readonly (readonly Row[])[]> = {
   addresses: [[{ interface: 'eth0', address: '10.0.0.7', mac: 'dc:a6:32:00:00:01' }], [], []],
 };
 
+let problems: readonly object[] = [];
 let agent: FakeAgent;
 afterEach(() => agent.stop());
 
@@ -37,6 +38,7 @@ async function said(...words: readonly string[]): Promise<{ readonly code: numbe
   agent = await startFakeAgent({
     status: () =>
       ({
+        problems,
         nodes: NAMES.map((name) => ({
           name,
           aid: `rn1${name}`,
@@ -126,6 +128,15 @@ describe('robonet do', () => {
     values['temperature'] = NAMES.map(() => [{ temperature: null }]);
     values['disk'] = disks.map((used) => [{ mount: '/', size: 9, free: 1, used }]);
     expect((await said('which nodes are hot or low on disk?')).out.split('\n')[0]).toBe(answer);
+  });
+
+  it('gives no total where it names only some problems', async () => {
+    onTestFinished(() => void (problems = []));
+    problems = [
+      { code: 'SERVICE_DEGRADED', severity: 'critical', text: 'web has no replica', nodes: [] },
+      { code: 'DISK_FULL', severity: 'critical', text: 'the disk is full', nodes: ['shed'] },
+    ];
+    expect((await said('are all the nodes online?')).out).toContain("; the mesh's problems include: web has no replica.");
   });
 
   it('does not call fetching a file a change of nodes', async () => {
