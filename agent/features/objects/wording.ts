@@ -36,7 +36,9 @@ export function summary({ objects, bytes, copiesWanted, degraded, unavailable, c
   return `${size}, ${redundancy({ copies: copiesWanted, copiesWanted })}`;
 }
 
-export function refusalOfWrites({ copiesNow, copiesWanted }: StoreStatus): string | undefined {
+export function refusalOfWrites({ copiesNow, copiesWanted, complete }: StoreStatus): string | undefined {
+  // An older agent does not report it.
+  if ((complete as boolean | undefined) === false) return 'refused: this node is rebuilding its index';
   return copiesNow < Math.min(2, copiesWanted) ? `refused: ${counted(copiesNow, 'node')} can take them` : undefined;
 }
 
