@@ -36,18 +36,23 @@ export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, pro
   return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
 }
 
-/** The problems that the queries do not report. "Is anything down?" and "is anything failing?" also mean apps, workflows and backups. */
-function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered: readonly string[]): readonly string[] {
-  const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
+export function scopeOf(stage: Graph): Record<'isPresence' | 'isNarrow' | 'namesProblems', boolean> {
   const asksForFailures = conditionsOf(stage).some(({ question, match = {} }) => question === 'services' && match['service'] === undefined);
   const isPresence = stepOf(stage, 'synthesize')?.as === 'presence';
   const isNarrow = asksForFailures || isPresence;
-  if (!isNarrow && stepOf(stage, 'scatter')?.questions.includes('health') !== true) return [];
+  return { isPresence, isNarrow, namesProblems: isNarrow || stepOf(stage, 'scatter')?.questions.includes('health') === true };
+}
+
+/** The problems that the queries do not report. "Is anything down?" and "is anything failing?" also mean apps, workflows and backups. */
+function meshClauses(stage: Graph, problems: readonly ListedProblem[], answered: readonly string[]): readonly string[] {
+  const isAboutAll = (stepOf(stage, 'query')?.on.length ?? 0) === 0;
+  const { isPresence, isNarrow, namesProblems } = scopeOf(stage);
+  if (!namesProblems) return [];
   const texts = problems
     .filter(({ code }) => !isPresence || /^(SERVICE|WORKFLOW|BACKUP|VOLUME|POOL|PLUGIN|NAME)/.test(code))
     .filter(({ nodes, severity }) => severity !== 'notice' && (nodes.length === 0 ? isAboutAll : isNarrow && nodes.some((node) => answered.includes(node))))
     .map(({ text }) => text);
-  // No count: the list is filtered, and holds only what this node has heard from the others.
+  // No count: the list is filtered.
   return texts.length === 0 ? [] : [`the mesh's problems include: ${listOf(texts, 3)}`];
 }
 

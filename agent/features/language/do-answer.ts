@@ -18,6 +18,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { answerOf, detailsOf } from './answer.ts';
 import type { Mesh } from './planner.ts';
+import { problemsFor } from './problems.ts';
 import type { PlanReading } from './reading.ts';
 import { answerFor, bound, callByName, requestIn } from './stage.ts';
 
@@ -36,10 +37,14 @@ export interface StageRun {
   readonly conclusion: Conclusion;
 }
 
-export function printAnswer({ plan, stage, mesh, conclusion }: StageRun, { output }: VerbContext, isAboutPast = false): ExitCode {
+export async function printAnswer(
+  { client, plan, stage, mesh, conclusion }: StageRun,
+  { output, signal }: VerbContext,
+  isAboutPast = false,
+): Promise<ExitCode> {
   const { verbs } = mesh.lexicon;
   const { answered, anomalies, failed, silent } = conclusion;
-  const answer = answerOf(stage, conclusion, verbs, mesh.status.problems, isAboutPast);
+  const answer = answerOf(stage, conclusion, verbs, await problemsFor(stage, bound(client, { signal })), isAboutPast);
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
   output.line(printable(answer));

@@ -36,9 +36,9 @@ const callsBesideNames = (): readonly string[] => agent.calls.map(([method]) => 
 
 async function said(...words: readonly string[]): Promise<{ readonly code: number; readonly out: string; readonly err: string }> {
   agent = await startFakeAgent({
+    'status.checked': () => ({ problems }) as StatusAnswer,
     status: () =>
       ({
-        problems,
         nodes: NAMES.map((name) => ({
           name,
           aid: `rn1${name}`,
@@ -130,7 +130,7 @@ describe('robonet do', () => {
     expect((await said('which nodes are hot or low on disk?')).out.split('\n')[0]).toBe(answer);
   });
 
-  it('gives no total where it names only some problems', async () => {
+  it('names problems from the checked status, without a total', async () => {
     onTestFinished(() => void (problems = []));
     problems = [
       { code: 'SERVICE_DEGRADED', severity: 'critical', text: 'web has no replica', nodes: [] },

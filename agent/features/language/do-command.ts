@@ -109,7 +109,8 @@ async function runNow(
     query: async (stage) => {
       const conclusion = await conclude(stage, mesh, bound(client, { signal }));
       run = { client, plan, stage, mesh, conclusion };
-      const ended = stepOf(stage, 'act') === undefined ? printAnswer(run, context, isAboutPast) : (await import('./do-act.ts')).reportTargets(run, context);
+      const ended =
+        stepOf(stage, 'act') === undefined ? await printAnswer(run, context, isAboutPast) : (await import('./do-act.ts')).reportTargets(run, context);
       if (exit === EXIT.ok) exit = ended;
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
     },

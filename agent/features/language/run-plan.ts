@@ -12,6 +12,7 @@ import { answerOf, rowsOf } from './answer.ts';
 import type { SentenceResult } from './contract.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { targetsOf } from './outlook.ts';
+import { problemsFor } from './problems.ts';
 import type { Mesh } from './planner.ts';
 import type { PlanReading } from './reading.ts';
 import { actionTargets, answerFor, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
@@ -71,7 +72,7 @@ function runStages({ sentence, reading, mesh, platform, context }: Run, report: 
       conclusion = await conclude(stage, mesh, api);
       const isQuestion = stepOf(stage, 'act') === undefined;
       if (isQuestion || conclusion.found?.length === 0) {
-        const answer = answerOf(stage, conclusion, verbs, isQuestion ? mesh.status.problems : [], reading.isAboutPast);
+        const answer = answerOf(stage, conclusion, verbs, isQuestion ? await problemsFor(stage, api) : [], reading.isAboutPast);
         report({ answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'), rows: rowsOf(stage, conclusion, verbs), request: null });
       }
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
