@@ -1,6 +1,7 @@
 /** The holder's snapshots and their transfer. Each standby has its own transfer, so a slow one delays no other. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { missing } from './contents.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
@@ -157,11 +158,20 @@ export class Replicator {
     const { parts, copy, service } = this.#set;
     const stalled = new AbortController();
     const timer = setTimeout(() => stalled.abort(), LIMITS.stallMsMax);
+    // btrfs writes small pieces, and each message has a fixed cost.
     async function* upload(): AsyncGenerator<Uint8Array> {
+      const held: Uint8Array[] = [];
+      let bytes = 0;
       for await (const piece of copy.send(id, parent)) {
         timer.refresh();
-        yield piece;
+        if (bytes + piece.length > STREAM_LIMITS.chunkBytes) {
+          yield Buffer.concat(held.splice(0));
+          bytes = 0;
+        }
+        held.push(piece);
+        bytes += piece.length;
       }
+      yield Buffer.concat(held);
     }
     const request = { service, epoch: this.#epoch, snapshot: id, ageMs: sinceBoot() - at, wall: parts.platform.clock.now().wall };
     const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
