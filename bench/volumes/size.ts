@@ -9,6 +9,7 @@ const ROWS_PER_MB = 10;
 const ROW_BYTES = 1e6 / ROWS_PER_MB;
 const SAMPLES = 9;
 const POLL_MS = 10;
+const FIRST_COPY_MS_MAX = 1_800_000;
 const MOVES = 5;
 
 interface Database {
@@ -22,7 +23,6 @@ await Stage.run(['a', 'b'], 'machine', async (stage): Promise<SizeFigures> => {
   const larger: Database = { service: 'large', engine: sqliteOn(7002), megabytes: large };
   await create(stage, smaller);
   const pausesMs = await move(stage);
-  say(`pauses: ${pausesMs.join(', ')} ms`);
   await create(stage, larger);
   // Both must have the same holder.
   await stage.move('db', (await stage.holderOf('large')).name);
@@ -44,7 +44,7 @@ async function create(stage: Stage, { service, engine, megabytes }: Database): P
   // The write-ahead log would write the data twice.
   await query(engine, await stage.holderOf(service), `pragma journal_mode=memory;\n${fill}\npragma journal_mode=wal;`);
   say(`${megabytes} MB are written`);
-  await stage.replicated(service);
+  await stage.replicated(service, FIRST_COPY_MS_MAX);
   say('the standby has them');
 }
 
@@ -59,6 +59,7 @@ async function move(stage: Stage): Promise<number[]> {
       await stage.move('db', from.name === 'a' ? 'b' : 'a');
       const first = await stage.until('db answers', () => client.commits.find(({ host, acknowledgedAt }) => host !== from && acknowledgedAt > start));
       pausesMs.push(first.acknowledgedAt - (client.commits.findLast(({ host }) => host === from)?.acknowledgedAt ?? Number.NaN));
+      say(`db moved, with a pause of ${pausesMs.at(-1)} ms`);
     }
   } finally {
     await client.stop();

@@ -14,7 +14,7 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 import { type Engine, query, SQLITE } from './database.ts';
 
 export const DISK = '/mnt/disk';
-const WAIT_MS_MAX = 480_000;
+const WAIT_MS_MAX = 240_000;
 
 /** `machine`: a folder on this machine's disk. `counted`: an ext4 of its own, whose writes can be counted. `memory`: the lab's tmpfs. */
 type Disks = 'counted' | 'machine' | 'memory';
@@ -64,8 +64,13 @@ export class Stage {
     return host;
   }
 
-  async until<Value>(what: string, look: () => Promise<Value | false | undefined> | Value | false | undefined, everyMs = 500): Promise<Value> {
-    return (await waitFor(what, { withinMs: WAIT_MS_MAX, everyMs, evidence: () => this.lab.evidence() }, look)).value;
+  async until<Value>(
+    what: string,
+    look: () => Promise<Value | false | undefined> | Value | false | undefined,
+    everyMs = 500,
+    withinMs = WAIT_MS_MAX,
+  ): Promise<Value> {
+    return (await waitFor(what, { withinMs, everyMs, evidence: () => this.lab.evidence() }, look)).value;
   }
 
   async pushPostgres(): Promise<void> {
@@ -104,14 +109,15 @@ export class Stage {
   }
 
   /** Resolves once the standbys have everything that was written before the call. */
-  async replicated(service: string): Promise<VolumeView> {
+  async replicated(service: string, withinMs = WAIT_MS_MAX): Promise<VolumeView> {
     const start = performance.now();
-    return this.until(`${service} is replicated`, async () => {
+    const look = async (): Promise<VolumeView> => {
       const waitedMs = performance.now() - start;
       const view = await this.viewOf(service);
       if (view.state === 'ready' && view.copies.every(({ isOnline, ageMs }) => isOnline && (ageMs ?? Infinity) < waitedMs)) return view;
       throw new Error(JSON.stringify(view));
-    });
+    };
+    return this.until(`${service} is replicated`, look, 500, withinMs);
   }
 }
 
