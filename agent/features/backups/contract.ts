@@ -28,7 +28,7 @@ export const good = z.object({
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count.default(0).describe('versions in older generations that neither the backup nor the store has intact'),
   repaired: count.default(0).describe('damaged or missing files that were copied again, since the last run that a person started'),
-  wasEmptied: z.boolean().default(false).describe('whether a run since then found the earlier generations gone'),
+  wasEmptied: z.boolean().default(false).describe('the folder was found empty, at or after the last run that a person started'),
 });
 export const failure = z.object({ cause: z.string(), next: z.string() });
 export type Failure = z.infer<typeof failure>;
