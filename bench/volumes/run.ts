@@ -78,9 +78,12 @@ export async function runPgbench({ brief, rounds }: SuiteOptions): Promise<Suite
   await debianImages();
   const figures = (await measuredInLab('bench/volumes/pgbench.ts', ...(brief ? ['1', '4'] : [String(rounds), '8']))) as PgbenchFigures;
   const [plain, replicated] = [median(figures.plain), median(figures.replicated)];
+  // The machine's speed drifts, so each round is compared with its own neighbour.
+  const ratios = figures.replicated.map((rate, round) => rate / (figures.plain[round] ?? NaN));
+  const spread = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
   return {
     figures,
-    table: `pgbench per second: plain folder ${plain.toFixed(0)}, replicated volume ${replicated.toFixed(0)}; ratio ${(replicated / plain).toFixed(2)}`,
+    table: `pgbench per second: plain folder ${plain.toFixed(0)}, replicated volume ${replicated.toFixed(0)}; median ratio ${median(ratios).toFixed(2)} (${spread})`,
   };
 }
 

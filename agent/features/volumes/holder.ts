@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { hasSystemd } from '#agent/platform/workloads/root-script.ts';
+import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';

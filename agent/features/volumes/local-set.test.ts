@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { LocalSet } from './local-set.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
-vi.mock('#agent/platform/workloads/root-script.ts', () => ({ hasSystemd: () => true }));
+vi.mock('#agent/platform/workloads/root-unit.ts', () => ({ hasSystemd: () => true }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({
   sinceBoot: () => clock.now,
   Fence: class {

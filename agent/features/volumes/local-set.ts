@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { hasSystemd } from '#agent/platform/workloads/root-script.ts';
+import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { Copy } from './copy.ts';
 import { refused } from './errors.ts';
 import { Lease, type Versioned } from './lease.ts';

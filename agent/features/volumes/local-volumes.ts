@@ -1,7 +1,8 @@
 /** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { hasSystemd, runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Report } from './contract.ts';

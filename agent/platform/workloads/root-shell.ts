@@ -1,0 +1,99 @@
+/** Root shells that run one command after another, because starting a unit takes more CPU time than most commands do. */
+import { randomBytes } from 'node:crypto';
+import { SECOND } from '#core/time/time.ts';
+import { quoted } from './container-arguments.ts';
+import { type RootUnit, scriptError, startRootUnit } from './root-unit.ts';
+
+/** Longer than the time between two snapshots of a busy volume. */
+const IDLE_MS = 5 * SECOND;
+
+/**
+ * Prints `MARK output MARK code stderr MARK`. The mark is random, so no output can contain it.
+ * The braces keep the shell from running the first part of a line whose writer was killed.
+ */
+const lineFor = (command: readonly string[], mark: string): string =>
+  `{ printf ${mark}; stderr=$(${quoted(command)} 2>&1 >&3 3>&- </dev/null); printf '${mark}%s %s${mark}' $? "$stderr"; } 3>&1\n`;
+
+class ShellEnded extends Error {}
+
+class RootShell {
+  timer: NodeJS.Timeout | undefined;
+  readonly #unit: RootUnit;
+  readonly #output: AsyncIterator<Buffer>;
+  #unread: Buffer = Buffer.alloc(0);
+
+  constructor(unit: RootUnit) {
+    this.#unit = unit;
+    this.#output = unit.child.stdout[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+  }
+
+  /** Resolves once the command has begun. */
+  async begin(command: readonly string[], mark: string): Promise<void> {
+    this.#unit.child.stdin?.write(lineFor(command, mark));
+    await Array.fromAsync(this.readUntil(mark));
+  }
+
+  async *readUntil(mark: string): AsyncGenerator<Buffer> {
+    for (;;) {
+      const at = this.#unread.indexOf(mark);
+      const piece = this.#unread.subarray(0, at === -1 ? Math.max(0, this.#unread.length - mark.length) : at);
+      this.#unread = this.#unread.subarray(piece.length + (at === -1 ? 0 : mark.length));
+      if (piece.length > 0) yield piece;
+      if (at !== -1) return;
+      const next = await this.#output.next();
+      if (next.done === true) throw new ShellEnded((await this.#unit.ended)?.message ?? 'a script was interrupted');
+      this.#unread = Buffer.concat([this.#unread, next.value]);
+    }
+  }
+
+  async close(isBusy: boolean): Promise<void> {
+    if (isBusy) this.#unit.child.stop();
+    this.#unit.child.stdin?.end();
+    await this.#output.return?.();
+    await this.#unit.ended;
+  }
+}
+
+/** The last used comes last, so that the others expire. */
+const idle: RootShell[] = [];
+
+async function begin(command: readonly string[], mark: string): Promise<RootShell> {
+  for (;;) {
+    const reused = idle.pop();
+    clearTimeout(reused?.timer);
+    const shell = reused ?? new RootShell(await startRootUnit(['/bin/sh', '-s']));
+    try {
+      await shell.begin(command, mark);
+      return shell;
+    } catch (error) {
+      await shell.close(true);
+      // Stopping the agent's unit ends the idle shells, and the agent then still hands over its volumes.
+      if (reused === undefined || !(error instanceof ShellEnded)) throw error;
+    }
+  }
+}
+
+function release(shell: RootShell): void {
+  idle.push(shell);
+  shell.timer = setTimeout(() => {
+    idle.splice(idle.indexOf(shell), 1);
+    void shell.close(false);
+  }, IDLE_MS).unref();
+}
+
+/** Yields the output. Throws if the command fails; leaving the loop stops it. */
+export async function* streamInRootShell(command: readonly string[]): AsyncGenerator<Uint8Array> {
+  if (command.some((word) => word.includes('\0'))) throw new Error('an argument of a script contains a NUL character');
+  const mark = randomBytes(16).toString('hex');
+  const shell = await begin(command, mark);
+  let result: string | undefined;
+  try {
+    yield* shell.readUntil(mark);
+    result = Buffer.concat(await Array.fromAsync(shell.readUntil(mark))).toString();
+  } finally {
+    if (result === undefined) await shell.close(true);
+    else release(shell);
+  }
+  const code = result.slice(0, result.indexOf(' '));
+  if (code !== '0') throw scriptError(result.slice(code.length), `exited with code ${code}`);
+}
