@@ -13,9 +13,12 @@ export interface RootScript {
 }
 
 /** Yields the output. Throws if the script or its input fails; leaving the loop stops the script. */
-export async function* streamAsRoot({ script, words, input, confinedTo }: RootScript): AsyncGenerator<Uint8Array> {
+export function streamAsRoot({ script, words, input, confinedTo }: RootScript): AsyncGenerator<Uint8Array> {
   const command = ['/bin/sh', '-euc', script, 'sh', ...words];
-  if (input === undefined && confinedTo === undefined) return yield* streamInRootShell(command);
+  return input === undefined && confinedTo === undefined ? streamInRootShell(command) : streamInOwnUnit(command, input, confinedTo);
+}
+
+async function* streamInOwnUnit(command: readonly string[], input: RootScript['input'], confinedTo: string | undefined): AsyncGenerator<Uint8Array> {
   const { child, ended } = await startRootUnit(command, confinedTo);
   const fed = feed(child.stdin, input).then(
     () => undefined,
