@@ -1,5 +1,5 @@
 /**
- * `npm run check`: types, pure types, lint, format and dead code, in seconds, before every commit. `--fix` formats first.
+ * `npm run check`: types, pure types, lint, format and dead code, before every commit. `--fix` formats first.
  */
 import { resolve } from 'node:path';
 import { runCheck, runChecks } from '#scripts/quality/checks.ts';
@@ -7,7 +7,7 @@ import { runCheck, runChecks } from '#scripts/quality/checks.ts';
 const root = resolve(import.meta.dirname, '..');
 
 if (process.argv.includes('--fix')) {
-  const fix = { name: 'formatting', tool: 'prettier/bin/prettier.cjs', words: ['--write', '--log-level', 'warn', '.'], hint: '' };
+  const fix = { name: 'formatting', tool: 'oxfmt/bin/oxfmt', words: ['.'], hint: '' };
   process.stdout.write((await runCheck(root, fix)).output);
 }
 const results = await runChecks(root, (text) => process.stdout.write(text));

@@ -28,7 +28,7 @@ function complaint(line: string): string | null {
   const spec = programs[name];
   if (spec === undefined) return null;
   try {
-    buildCommand(spec, () => undefined, () => undefined).parse(argv, { from: 'user' }); // prettier-ignore
+    buildCommand(spec, () => undefined, () => undefined).parse(argv, { from: 'user' }); // oxfmt-ignore
     return null;
   } catch (error) {
     if (!(error instanceof ParseStop)) throw error;

@@ -17,7 +17,7 @@ async function robonet(...argv) {
 
 function parse(line) {
   const chosen = [];
-  buildCommand(robonetProgram, (choice) => chosen.push(choice), () => undefined).parse(line.split(' '), { from: 'user' }); // prettier-ignore
+  buildCommand(robonetProgram, (choice) => chosen.push(choice), () => undefined).parse(line.split(' '), { from: 'user' }); // oxfmt-ignore
   return chosen[0].invocation;
 }
 

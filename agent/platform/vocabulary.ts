@@ -88,7 +88,16 @@ export interface FrameSlot {
    * `choices` maps values to their words, and gives all that were said.
    */
   readonly type:
-    'node' | 'nodes' | 'number' | 'duration' | 'moment' | 'range' | 'word' | 'text' | NameType | { readonly choices: Readonly<Record<string, string>> };
+    | 'node'
+    | 'nodes'
+    | 'number'
+    | 'duration'
+    | 'moment'
+    | 'range'
+    | 'word'
+    | 'text'
+    | NameType
+    | { readonly choices: Readonly<Record<string, string>> };
   readonly isRequired?: true;
   /** How a `text` must begin. */
   readonly startsWith?: RegExp;

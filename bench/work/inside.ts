@@ -93,7 +93,7 @@ async function atOnce(laptop: Host): Promise<void> {
   const order: RunRequest = {
     command: ['true'], environment: {}, timeoutMs: 60_000, memoryBytes: null, input: false, needs: 'kind=board', prefers: '', on: null, owner: 'bench',
     priority: 'normal', repeatable: false, dryRun: false,
-  }; // prettier-ignore
+  }; // oxfmt-ignore
   let left = COMMANDS;
   const one = async (): Promise<void> => {
     while (left > 0) {

@@ -10,7 +10,14 @@ export type RmpValue = null | boolean | number | string | Uint8Array | readonly 
 
 /** What the encoder takes: the same, or plain objects for maps. An `undefined` member of an object is left out. */
 export type RmpInput =
-  null | boolean | number | string | Uint8Array | readonly RmpInput[] | ReadonlyMap<string, RmpInput> | { readonly [key: string]: RmpInput | undefined };
+  | null
+  | boolean
+  | number
+  | string
+  | Uint8Array
+  | readonly RmpInput[]
+  | ReadonlyMap<string, RmpInput>
+  | { readonly [key: string]: RmpInput | undefined };
 
 /** Whether floats are allowed: never inside signed objects. */
 export type RmpMode = 'signed' | 'open';

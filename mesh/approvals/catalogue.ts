@@ -31,7 +31,7 @@ const NAMES = [
   'drill', 'drain', 'undrain', 'agent-restart', 'reboot', 'shutdown', 'wipe', 'agent-push', 'service-restart', 'package-update', 'file-put', 'folder-copy', 'member-leave', 'member-remove', 'member-close', 'member-bar',
   'member-convict', 'member-unbar', 'member-settle', 'voter-add', 'voter-remove', 'quorum-set', 'policy-set', 'profile-set', 'tier-raise', 'author-pin', 'token-voter',
   'secret-export', 'federation-create', 'federation-delete', 'disaster-recovery', 'operator-add', 'operator-revoke', 'store-write',
-] as const; // prettier-ignore
+] as const; // oxfmt-ignore
 
 export type OperationName = (typeof NAMES)[number] | `feature-${Risk}`;
 

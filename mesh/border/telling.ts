@@ -48,7 +48,7 @@ export class Telling {
     const isOpen = site.exports.includes(TRANSIT);
     const self: SiteNews = { way: [own], name, summary: site.exports.includes(SUMMARY) ? summary : null, open: isOpen };
     const others = [...this.#core.neighbours.values()].filter((other) => isOpen && other.line !== null && other.site.exports.includes(TRANSIT));
-    return newsFor(self, site.aid, others.flatMap(({ news }) => news)); // prettier-ignore
+    return newsFor(self, site.aid, others.flatMap(({ news }) => news)); // oxfmt-ignore
   }
 
   /** The sites on the way to a mesh, this one first; undefined where none is known. */

@@ -73,7 +73,7 @@ describe('F-11 who speaks for a mesh', () => {
     const body = writeSiteKeys(null, [seat.publicKey], new Uint8Array(16));
     const enter = (behind: number): ReturnType<typeof applySites> => {
       const words = voters.slice(0, behind).map((key) => ({ aid: key.publicKey, sig: signSiteKeys(crypto, key, body) }));
-      return fold(NO_SITES, { kind: 'site-seats', event: { body, words: [{ seat: 0, sig: signSiteKeys(crypto, seat, body) }] }, voters: words }, voters.map(voterOf)); // prettier-ignore
+      return fold(NO_SITES, { kind: 'site-seats', event: { body, words: [{ seat: 0, sig: signSiteKeys(crypto, seat, body) }] }, voters: words }, voters.map(voterOf)); // oxfmt-ignore
     };
     expect(enter(1)?.refused).toBe('only 1 of 3 voters stand behind who is to speak for this mesh');
     expect(enter(1)?.sites.seats).toBeNull();

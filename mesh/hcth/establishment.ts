@@ -36,7 +36,8 @@ export interface Established extends KeyHistory {
 
 /** The outcome of verifying a log; `at` is the index of the first bad event. */
 export type EstablishmentVerdict =
-  { readonly kind: 'valid'; readonly established: Established } | { readonly kind: 'bad'; readonly at: number; readonly why: string };
+  | { readonly kind: 'valid'; readonly established: Established }
+  | { readonly kind: 'bad'; readonly at: number; readonly why: string };
 
 /** Verify a whole log, inception first. */
 export function verifyEstablishment(crypto: CryptoPort, events: readonly EstablishmentEvent[]): EstablishmentVerdict {

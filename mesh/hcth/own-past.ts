@@ -179,8 +179,7 @@ class Walk {
     if (here) {
       const follows = this.#tip === null || (number === this.#tip.number + 1 && bytesEqual(previous, this.#tip.digest));
       if (!follows) this.#gapBefore(index, previous);
-    } else if (life !== null && incarnation < life.incarnation)
-      return; // Returned by a peer in a later incarnation (P-10), so it is outside the chain.
+    } else if (life !== null && incarnation < life.incarnation) return; // Returned by a peer in a later incarnation (P-10), so it is outside the chain.
     else if (life === null && incarnation < this.#incarnation) return;
     else if (life?.begun === true || this.#boot !== null) this.#gapBefore(index, previous);
     if (!here) this.#life = { incarnation, nonce, begun: false };

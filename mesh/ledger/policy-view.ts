@@ -34,7 +34,7 @@ export interface PolicyView {
 const OFFERED: ReadonlySet<OperationName> = new Set([
   'drill', 'drain', 'undrain', 'agent-push', 'reboot', 'shutdown', 'service-restart', 'package-update', 'file-put', 'folder-copy', 'member-remove', 'member-close', 'member-bar', 'member-convict', 'member-unbar', 'member-settle', 'voter-add', 'voter-remove',
   'quorum-set', 'policy-set', 'token-voter', 'operator-add', 'operator-revoke', 'store-write',
-]); // prettier-ignore
+]); // oxfmt-ignore
 
 export function policyView(ledger: Ledger): PolicyView {
   const { registry, approvals } = ledger;

@@ -25,7 +25,13 @@ interface Source {
 
 /** Why a connection or a handshake is refused. */
 export type GateRefusal =
-  'half-open' | 'half-open-source' | 'half-open-machine' | 'connection-rate' | 'connection-rate-machine' | 'connections' | 'handshake-budget';
+  | 'half-open'
+  | 'half-open-source'
+  | 'half-open-machine'
+  | 'connection-rate'
+  | 'connection-rate-machine'
+  | 'connections'
+  | 'handshake-budget';
 
 /** Counts connections and handshakes by source, and by the machine behind several sources where that is known. */
 export class ConnectionGate {

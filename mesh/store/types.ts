@@ -69,7 +69,9 @@ export interface Transaction<Value = Uint8Array> {
 
 /** Everything a member can submit. A lease's id is the revision of its grant. */
 export type Mutation =
-  ({ readonly kind: 'transaction' } & Transaction) | { readonly kind: 'grant'; readonly ttlMs: Millis } | { readonly kind: 'revoke'; readonly lease: number };
+  | ({ readonly kind: 'transaction' } & Transaction)
+  | { readonly kind: 'grant'; readonly ttlMs: Millis }
+  | { readonly kind: 'revoke'; readonly lease: number };
 
 /** The result of a mutation that was not refused. */
 export interface Committed {

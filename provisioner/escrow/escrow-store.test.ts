@@ -44,7 +44,7 @@ describe('keys in escrow', () => {
   it('are found by the present name of their node, also when names have been swapped', () => {
     const [first, second] = [documentOf(identityOf('attic'), 'attic'), documentOf(identityOf('shed'), 'shed')];
     for (const document of [first, second]) store.keep(store.judge(document).document, document.name, 1_000);
-    const present = new Map([[first.aid, 'cellar'], [second.aid, 'attic'], ['rn1other', 'shed']]); // prettier-ignore
+    const present = new Map([[first.aid, 'cellar'], [second.aid, 'attic'], ['rn1other', 'shed']]); // oxfmt-ignore
     const renamed = new EscrowStore(store.folder, present);
     expect(renamed.find('Cellar')).toMatchObject({ aid: first.aid, name: 'cellar' });
     expect(renamed.find('attic').aid).toBe(second.aid);

@@ -28,7 +28,8 @@ export interface EscrowFile extends IdentityDocument {
 
 /** One file, or what is wrong with it. */
 export type EscrowEntry =
-  { readonly kind: 'escrow'; readonly path: string; readonly file: EscrowFile } | { readonly kind: 'damaged'; readonly path: string; readonly why: string };
+  | { readonly kind: 'escrow'; readonly path: string; readonly file: EscrowFile }
+  | { readonly kind: 'damaged'; readonly path: string; readonly why: string };
 
 /** The location that the device records for its escrowed key. */
 export function escrowPlace(): string {

@@ -8,7 +8,8 @@ import { type DeclaredHost, hostCountMax, Inventory, type Variables } from './mo
 import { YamlInventoryReader } from './yaml-format.ts';
 
 export type InventoryResult =
-  { readonly kind: 'hosts'; readonly hosts: readonly InventoryHost[] } | { readonly kind: 'problems'; readonly problems: readonly FileProblem[] };
+  | { readonly kind: 'hosts'; readonly hosts: readonly InventoryHost[] }
+  | { readonly kind: 'problems'; readonly problems: readonly FileProblem[] };
 
 export interface VariableFile {
   readonly path: string;

@@ -35,7 +35,17 @@ export interface InterfaceFacts {
 }
 
 export type PassedOver =
-  'loopback' | 'down' | 'no-carrier' | 'tunnel' | 'point-to-point' | 'bridge' | 'vlan' | 'port' | 'no-multicast' | 'no-address' | 'not-chosen';
+  | 'loopback'
+  | 'down'
+  | 'no-carrier'
+  | 'tunnel'
+  | 'point-to-point'
+  | 'bridge'
+  | 'vlan'
+  | 'port'
+  | 'no-multicast'
+  | 'no-address'
+  | 'not-chosen';
 
 /** The judgement of one interface. `text` is a whole sentence for `doctor`. */
 export interface InterfaceVerdict {

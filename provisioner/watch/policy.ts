@@ -14,7 +14,9 @@ export interface Welcome<Invited> {
 }
 
 export type Decision<Invited> =
-  { readonly kind: 'adopt'; readonly invited: Invited | null } | { readonly kind: 'ask' } | { readonly kind: 'leave'; readonly why: string };
+  | { readonly kind: 'adopt'; readonly invited: Invited | null }
+  | { readonly kind: 'ask' }
+  | { readonly kind: 'leave'; readonly why: string };
 
 /** Adopt it, ask a person, or leave it alone; an invited machine is adopted under every policy but `never`. */
 export function decide<Invited>(

@@ -13,15 +13,11 @@ export interface Check {
   readonly hint: string;
 }
 
-/** All static checks. The formatter is slow and uses one processor, so it starts first. */
+/** All static checks, the slowest first. */
 export const checks: readonly Check[] = [
-  {
-    name: 'format',
-    tool: 'prettier/bin/prettier.cjs',
-    words: ['--check', '--log-level', 'warn', '--cache', '--cache-strategy', 'content', '.'],
-    hint: 'run: npm run check -- --fix',
-  },
   { name: 'types', tool: 'typescript/bin/tsc', words: ['-p', 'tsconfig.source.json'], hint: 'types do not fit' },
+  { name: 'lint', tool: 'oxlint/bin/oxlint', words: ['--type-aware', '--deny-warnings'], hint: 'the messages say what to do instead' },
+  { name: 'dead code', tool: 'knip/bin/knip.js', words: ['--no-progress'], hint: 'remove what nothing uses, or stop exporting it' },
   {
     name: 'pure types',
     tool: 'typescript/bin/tsc',
@@ -29,8 +25,7 @@ export const checks: readonly Check[] = [
     hint: 'a pure folder uses a clock, a timer, the console or another global of the host; take it as an input or return it as an output',
   },
   { name: 'page types', tool: 'typescript/bin/tsc', words: ['-p', 'agent/features/ui/page'], hint: 'types of the browser code do not fit' },
-  { name: 'lint', tool: 'oxlint/bin/oxlint', words: ['--type-aware', '--deny-warnings'], hint: 'the messages say what to do instead' },
-  { name: 'dead code', tool: 'knip/bin/knip.js', words: ['--no-progress'], hint: 'remove what nothing uses, or stop exporting it' },
+  { name: 'format', tool: 'oxfmt/bin/oxfmt', words: ['--check', '.'], hint: 'run: npm run check -- --fix' },
 ];
 
 /** How a check ended. */

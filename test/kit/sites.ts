@@ -116,7 +116,7 @@ export class SiteWorld {
     const keys = (): readonly SignKey[] => Array.from({ length: voters }, () => this.crypto.signKey(this.entropy(32)));
     const mesh = new TestSite(name, `10.${this.meshes.length >> 8}.${this.meshes.length & 255}.1`, keys(), keys());
     this.meshes.push(mesh);
-    const body = writeSiteKeys(null, mesh.seats.map(({ publicKey }) => publicKey), this.entropy(16)); // prettier-ignore
+    const body = writeSiteKeys(null, mesh.seats.map(({ publicKey }) => publicKey), this.entropy(16)); // oxfmt-ignore
     const words = mesh.seats.map((key, seat) => ({ seat, sig: signSiteKeys(this.crypto, key, body) }));
     const behind = mesh.members.map((key) => ({ aid: key.publicKey, sig: signSiteKeys(this.crypto, key, body) }));
     this.apply(mesh, { kind: 'site-seats', event: { body, words }, voters: behind });

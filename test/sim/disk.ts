@@ -32,7 +32,8 @@ export const EMPTY_DISK: DiskImage = {
 
 /** A write that the disk has taken and not confirmed. */
 type Unconfirmed =
-  { readonly file: 'peers'; readonly key: string; readonly record: Uint8Array | null } | { readonly file: 'statements'; readonly record: Uint8Array };
+  | { readonly file: 'peers'; readonly key: string; readonly record: Uint8Array | null }
+  | { readonly file: 'statements'; readonly record: Uint8Array };
 
 export class Disk {
   ledger: Uint8Array[];

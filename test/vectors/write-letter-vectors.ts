@@ -44,7 +44,7 @@ const refused: readonly (readonly [string, string, RmpInput])[] = [
 const keys = ['one', 'two', 'three', 'four'].map((name) => crypto.signKey(bytesFor(`seat ${name}`, 32)));
 let before: SiteKeys | null = null;
 const seats = [keys.slice(0, 1), keys.slice(0, 3), keys.slice(1)].map((now) => {
-  const body = writeSiteKeys(before, now.map(({ publicKey }) => publicKey), bytesFor(`random ${now.length}`, 16)); // prettier-ignore
+  const body = writeSiteKeys(before, now.map(({ publicKey }) => publicKey), bytesFor(`random ${now.length}`, 16)); // oxfmt-ignore
   const signers = before === null ? now : before.keys.map((key) => keys.find(({ publicKey }) => hex(publicKey) === hex(key))!);
   const words = signers.slice(0, Math.floor(signers.length / 2) + 1).map((key, seat) => ({ seat, sig: signSiteKeys(crypto, key, body) }));
   const after = takeSiteKeys(crypto, before, { body, words });

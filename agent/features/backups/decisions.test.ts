@@ -36,7 +36,7 @@ test('unfinished generations do not count, and only the newest of them stays', (
 test('verification goes round all files, also those larger than its budget', () => {
   const files = [5, 50, 5, 5].map((size, index) => ({ version: String(index), size }));
   const due = (cursor) => dueForVerification(files, cursor, 10).map(({ version }) => version);
-  expect([due(''), due('1'), due('3')]).toEqual([['0', '1'], ['2', '3'], ['0', '1']]); // prettier-ignore
+  expect([due(''), due('1'), due('3')]).toEqual([['0', '1'], ['2', '3'], ['0', '1']]); // oxfmt-ignore
 });
 
 test('verification returns to old files although each run adds more than it reads', () => {

@@ -131,7 +131,7 @@ async function knownSite(client: AgentClient, name: string, signal: AbortSignal)
   const { sites } = await client.call('federation', {}, { signal });
   const site = sites.find((known) => known.fingerprint === name.toUpperCase()) ?? sites.find((known) => known.name.toLowerCase() === name.toLowerCase());
   if (site !== undefined) return site;
-  const suggestion = nearest(name, sites.map((known) => known.name)); // prettier-ignore
+  const suggestion = nearest(name, sites.map((known) => known.name)); // oxfmt-ignore
   throw new Fault('RN-MESH-082', `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
 }
 

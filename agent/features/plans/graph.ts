@@ -41,7 +41,8 @@ export interface Alternative {
 
 /** One time in the future: after a delay, or at the next `HH:MM`. */
 export type WaitStep = { readonly kind: 'wait' } & (
-  { readonly minutes: number } | { readonly day: 'next' | 'today' | 'tomorrow' | Weekday; readonly at: string }
+  | { readonly minutes: number }
+  | { readonly day: 'next' | 'today' | 'tomorrow' | Weekday; readonly at: string }
 );
 
 export type Step =

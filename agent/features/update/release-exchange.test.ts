@@ -51,8 +51,8 @@ describe('which release is worth fetching', () => {
     ).map(({ offer: { build }, holders }) => [build, holders.map(({ name }) => name).join()]);
 
   test('the newest first, by version, then by the time at which it was signed; each with all who have it', () => {
-    expect(found({}, other('cccc', '0.10.0'), other('dddd', '0.9.9'), {})).toEqual([['cccc', '1'], ['dddd', '2'], ['bbbb', '0,3']]); // prettier-ignore
-    expect(found({}, other('cccc', '0.2.0', 'timestamp:300'))).toEqual([['cccc', '1'], ['bbbb', '0']]); // prettier-ignore
+    expect(found({}, other('cccc', '0.10.0'), other('dddd', '0.9.9'), {})).toEqual([['cccc', '1'], ['dddd', '2'], ['bbbb', '0,3']]); // oxfmt-ignore
+    expect(found({}, other('cccc', '0.2.0', 'timestamp:300'))).toEqual([['cccc', '1'], ['bbbb', '0']]); // oxfmt-ignore
   });
 
   test.each<readonly [string, Partial<Offer>]>([

@@ -52,7 +52,15 @@ export const DRAIN_STAGES = ['tasks', 'vote', 'done'] as const;
 export type DrainStage = (typeof DRAIN_STAGES)[number];
 
 export type ConditionKind =
-  'under-voltage' | 'throttled' | 'hot' | 'storage-read-only' | 'storage-worn' | 'storage-filling' | 'memory-low' | 'clock-unsynchronised' | 'hardware-changed';
+  | 'under-voltage'
+  | 'throttled'
+  | 'hot'
+  | 'storage-read-only'
+  | 'storage-worn'
+  | 'storage-filling'
+  | 'memory-low'
+  | 'clock-unsynchronised'
+  | 'hardware-changed';
 
 /** A current or past hardware problem of a node. */
 export interface Condition {

@@ -46,7 +46,8 @@ export interface ExportParts {
 
 /** The parts, or the first item that is malformed. */
 export type ExportReading =
-  { readonly kind: 'parts'; readonly parts: ExportParts } | { readonly kind: 'malformed'; readonly at: ItemPath; readonly why: string };
+  | { readonly kind: 'parts'; readonly parts: ExportParts }
+  | { readonly kind: 'malformed'; readonly at: ItemPath; readonly why: string };
 
 const CHECKPOINTS_MAX = 16;
 const PROOFS_MAX = 4;

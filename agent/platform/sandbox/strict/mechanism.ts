@@ -6,7 +6,8 @@ import { confinementHere, hasProgram, systemdHasController } from '../this-machi
 import type { StrictSandbox } from './strict-sandbox.ts';
 
 export type Mechanism = { readonly hasMemoryController: boolean } & (
-  { readonly kind: 'systemd' } | { readonly kind: 'bubblewrap'; readonly places: readonly GroupPlace[] }
+  | { readonly kind: 'systemd' }
+  | { readonly kind: 'bubblewrap'; readonly places: readonly GroupPlace[] }
 );
 
 export interface MissingMechanism {

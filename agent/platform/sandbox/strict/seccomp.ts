@@ -8,7 +8,7 @@ const DENIED = {
   keyctl: [250, 219], add_key: [248, 217], request_key: [249, 218], bpf: [321, 280], perf_event_open: [298, 241], userfaultfd: [323, 282],
   io_uring_setup: [425, 425], kexec_load: [246, 104], kexec_file_load: [320, 294], init_module: [175, 105], finit_module: [313, 273],
   delete_module: [176, 106], syslog: [103, 116],
-} as const; // prettier-ignore
+} as const; // oxfmt-ignore
 const CLONE = [56, 220] as const;
 const CLONE3 = 435;
 const AUDIT_ARCH = [0xc000_003e, 0xc000_00b7] as const;
