@@ -1,6 +1,8 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { requestersAfter, transactAs } from '#agent/features/kv/authorship.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
+import { chargeOf } from '#mesh/store/rules.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { limitOf, STORE_QUOTAS, UNASSIGNED_BYTES } from './store-quotas.ts';
@@ -38,6 +40,12 @@ test('a full kv is reported, leaves room for others, and recovers when keys are 
     await expect(put(128)).rejects.toMatchObject({ code: 'RN-STORE-003', next: expect.stringContaining('robonet kv delete') });
     expect(codes()).toContain('STORE_QUOTA_FULL');
     for (const name of ['secrets', 'workflows']) await platform(name).store.put('note', 'x'.repeat(60_000));
+    const { raw } = platform('kv').store;
+    const room = STORE_LIMITS.namespaceBytesMax - raw.local.list('kv/').entries.reduce((sum, entry) => sum + chargeOf(entry), 0);
+    const filler = { kind: 'put', key: 'kv/filler', value: Buffer.alloc(0) };
+    const writes = [{ ...filler, value: Buffer.alloc(room - chargeOf(filler)) }];
+    const { revision } = await transactAs(raw, { kind: 'operator', name: 'kim', proof: 'unverified' }, { writes });
+    expect(requestersAfter(platform('kv'), revision - 1).get(revision)).toMatchObject({ name: 'kim' });
     await client.call('kv.delete', { key: 'doc/1', prefix: true });
     await eventually(() => expect(codes()).not.toContain('STORE_QUOTA_FULL'));
   } finally {

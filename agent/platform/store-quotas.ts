@@ -45,6 +45,8 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
 
 /** For elections, writes that wait for approval, and writes that several nodes submit at the same time. */
 export const UNASSIGNED_BYTES = 256 * KIB;
+/** Holds `NAME PROOF` of the operator whose kv transaction wrote it. It is outside of every quota, so that a full kv still records them. */
+export const KV_OPERATOR_KEY = 'kv-operator/last';
 /** A leased key up to this size is never refused here: a feature must be able to elect the node that deletes its old data. */
 const LEASED_BYTES_MAX = KIB;
 /** Its writer stays within `budget` by deleting results, and cannot go on after a refusal. */
@@ -121,6 +123,7 @@ export class StoreQuotas {
     const { local } = this.#store;
     let bytes = 0;
     for (const write of writes) {
+      if (write.kind === 'put' && write.key === KV_OPERATOR_KEY) continue;
       if (write.kind === 'delete-prefix') for (const entry of local.list(write.prefix).entries) bytes -= chargeOf(entry);
       else if (write.kind !== 'rule') bytes += (write.kind === 'put' ? chargeOf(write) : 0) - chargeOf(local.get(write.key));
     }
@@ -157,5 +160,6 @@ export interface QuotaStore extends Store, Pick<MeshNode['store'], 'recentChange
 }
 
 function isExempt(write: Write): boolean {
-  return write.kind !== 'put' || write.key.startsWith(POOL_JOURNAL) || ((write.lease ?? 0) !== 0 && write.value.length <= LEASED_BYTES_MAX);
+  if (write.kind !== 'put' || write.key === KV_OPERATOR_KEY) return true;
+  return write.key.startsWith(POOL_JOURNAL) || ((write.lease ?? 0) !== 0 && write.value.length <= LEASED_BYTES_MAX);
 }

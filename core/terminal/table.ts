@@ -34,7 +34,7 @@ export function renderTable(
   rows: readonly (readonly string[])[],
   heading: (text: string) => string = (text) => text,
 ): readonly string[] {
-  const widths = columns.map((column, index) => Math.max(stringWidth(column.heading), ...rows.map((row) => stringWidth(row[index] ?? ''))));
+  const widths = columns.map((column, index) => rows.reduce((width, row) => Math.max(width, stringWidth(row[index] ?? '')), stringWidth(column.heading)));
   const line = (cells: readonly string[]): string =>
     columns
       .map((column, index) => pad(cells[index] ?? '', widths[index] ?? 0, column.align))

@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/services/contract.ts';
+import { stateWord } from '#agent/features/services/state-words.ts';
 import { conditionOfStop, stopAndWait } from '#agent/features/services/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -33,7 +34,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   return invocation.flag('check') && apps.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
 }
 
-function rowsOf({ name, state, spec, previous, version, replicas }: ServiceView): string[][] {
+function rowsOf(app: ServiceView): string[][] {
+  const [{ name, spec, previous, version, replicas }, state] = [app, stateWord(app)];
   return (replicas.length > 0 ? replicas : [undefined]).flatMap((replica) => {
     const running = replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
     return Object.entries(running.containers ?? {}).map(([container, { image, ports = [] }]) => {

@@ -69,13 +69,14 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const run = new BackupRun(client, context, folder, options);
   if (invocation.flag('dryRun')) {
     const { toCopy, objects, carried, expired } = await run.preview();
-    return sayWould(
+    sayWould(
       context,
       `copy ${toCopy} of ${counted(objects, 'object')} to ${path}`,
       ...(await volumesOfMesh(client, context)).volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
       ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
       ...expired.map((number) => `delete generation ${number}`),
     );
+    return carried === 0 ? EXIT.ok : EXIT.partlyFailed;
   }
 
   await mkdir(path, { recursive: true });
@@ -96,7 +97,7 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const { report, generation, ...rest } = result;
   const failure = failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0);
-  const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes };
+  const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes, keep: generation.keep };
   const lost = {
     lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
     lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0),
@@ -110,16 +111,16 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(rest.verifiedBytes)} read back`);
   if (volumes !== undefined)
     output.line(`${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied`);
-  if (!output.json)
-    output.complain(
-      ...rest.repaired.map((name) => printable(`repaired: ${name}`)),
-      ...rest.lost.map((name) => printable(`damaged beyond repair: an older version of ${name}`)),
-      ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0 ? ['damaged beyond repair: an earlier generation of volumes'] : []),
-      ...(failure === undefined ? [] : [printable(`${failure.cause}. ${failure.next}`)]),
-    );
+  const findings = [
+    ...rest.repaired.map((name) => `repaired: ${name}`),
+    ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
+    ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0 ? ['damaged beyond repair: an earlier generation of volumes'] : []),
+    ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
+  ];
+  if (!output.json) for (const text of findings) output.complain(printable(text));
   if (lost.wasEmptied && !output.json) output.complain(printable(`${path} held a backup at the last run and was empty now, so it has no earlier generations`));
   if (found === 'empty') output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
-  return failure === undefined ? EXIT.ok : EXIT.partlyFailed;
+  return failure !== undefined || (options.verifiesAll && lost.lostVersions > 0) ? EXIT.partlyFailed : EXIT.ok;
 }
 
 function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {

@@ -190,6 +190,29 @@ test('--as-of names a generation that it passes over because of a date in the fu
   expect((await store('get', 'f/doc', '-', '--as-of', new Date().toISOString())).out).toBe('third');
 });
 
+test('--as-of does not trust a generation that is dated before an earlier one', async () => {
+  const [folder, write] = [path('behind'), BackupFolder.prototype.writeGeneration];
+  for (const days of [9, 2, 20]) {
+    await put('doc', `${days}`);
+    const dated = vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
+      return write.call(this, { ...generation, time: Date.now() - days * 86_400_000 });
+    });
+    await store('backup', folder).finally(() => dated.mockRestore());
+  }
+  const restore = (time) => store('restore', '--from', folder, '--as-of', time, '--dry-run');
+  expect(await restore('5d')).toMatchObject({ code: 2, out: expect.stringContaining('generation 2: dated after a later generation') });
+  expect((await restore('1d')).code).toBe(0);
+});
+
+test('an object that is too large for the disk does not keep the others out', async () => {
+  for (const name of ['film', 'photo']) await put(name, name);
+  const { write } = BackupFolder.prototype;
+  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(function (entry, content) {
+    return entry.name === 'f/film' ? Promise.reject(Object.assign(new Error('EFBIG'), { code: 'EFBIG', syscall: 'write' })) : write.call(this, entry, content);
+  });
+  expect(await json('backup', path('fat'))).toMatchObject({ done: [{ name: 'f/photo' }], failed: [{ name: 'f/film' }] });
+});
+
 test('an object that is purged during a run is no failure', async () => {
   await put('temporary', 'x');
   const { write } = BackupFolder.prototype;
@@ -219,6 +242,7 @@ test('damaged and missing files are repaired, also those of older generations', 
       .problems()
       .filter(({ code }) => code.startsWith('BACKUP_'));
   expect(problems()).toMatchObject([{ code: 'BACKUP_DAMAGED', text: expect.stringContaining('1 older version') }]);
+  expect((await store('backup', folder, '--verify')).code).toBe(2);
   expect(readFileSync(join(folder, 'generations/2.a'))).toEqual(readFileSync(join(folder, 'generations/2.b')));
 
   for (const copy of ['a', 'b']) flipByte(join(folder, `generations/2.${copy}`));

@@ -84,8 +84,8 @@ const restore: VerbSpec = {
   run: async (invocation, context) => {
     if (invocation.text('volume') !== undefined) return (await import('./volume-restore.ts')).restoreNamedVolumes(invocation, context);
     if (invocation.text('from') !== undefined) return (await import('./restore-command.ts')).restoreBackup(invocation, context);
-    if (invocation.number('generation') !== undefined || invocation.flag('missing') || invocation.text('on') !== undefined)
-      throw new Fault('RN-CLI-001', '--generation, --missing and --on need --from FOLDER');
+    if (invocation.number('generation') !== undefined || invocation.flag('missing') || (invocation.text('on') ?? invocation.text('keyFile')) !== undefined)
+      throw new Fault('RN-CLI-001', '--generation, --missing, --key-file and --on need --from FOLDER');
     const time = invocation.number('asOf');
     if (time !== undefined) return (await import('#agent/features/objects/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');

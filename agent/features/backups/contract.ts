@@ -25,6 +25,7 @@ export const good = z.object({
   generation: count,
   objects: count,
   bytes: count,
+  keep: count.optional().describe('the generations that the backup keeps'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count.default(0).describe('versions in older generations that neither the backup nor the store has intact'),
   repaired: count.default(0).describe('damaged or missing files that were copied again, since the last run that a person started'),

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { whyUnmounted } from './disk.ts';
-import { dueForVerification, expired } from './generations.ts';
+import { dueForVerification, expired, keepOfSchedule } from './generations.ts';
 import { problemOf } from './report.ts';
 
 const FSTAB =
@@ -31,6 +31,18 @@ test.each([
 test('unfinished generations do not count, and only the newest of them stays', () => {
   const heads = [true, true, false, false].map((isFinished, index) => ({ number: index + 1, isFinished }));
   expect([expired(heads, 1), expired(heads, 2)]).toEqual([[1, 3], [3]]);
+});
+
+test('a new interval or a first schedule shortens no history', () => {
+  expect([keepOfSchedule(DAY, undefined), keepOfSchedule(DAY, undefined, 100), keepOfSchedule(HOUR, undefined, 100)]).toEqual([30, 100, 720]);
+  expect([keepOfSchedule(HOUR, { everyMs: DAY, keep: 30 }), keepOfSchedule(DAY, { everyMs: HOUR, keep: 720 })]).toEqual([720, 720]);
+  expect(keepOfSchedule(HOUR, { everyMs: DAY, keep: 3 }, 3)).toBe(3);
+});
+
+test('repairs in a scheduled backup are a warning, and those of a run by hand are not', () => {
+  const backup = { host: 'a', path: '/b', schedule: { everyMs: DAY, since: 0, ended: null }, lastGood: { at: 0, repaired: 2 }, lastFailure: null };
+  expect(problemOf(backup, 0)).toMatchObject({ code: 'BACKUP_DAMAGED', severity: 'warning', text: expect.stringContaining('2 damaged or missing objects') });
+  expect(problemOf({ ...backup, schedule: null }, 0)).toBeUndefined();
 });
 
 test('verification goes round all files, also those larger than its budget', () => {

@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keptAttributes, objectInfo } from '#agent/features/objects/contract.ts';
 import { keptSettings } from '#agent/features/s3/settings-schema.ts';
+import { DAY } from '#core/time/time.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 
 /** The version names a file, so a backup from elsewhere must not choose it freely. */
 export const entryList = z.array(
@@ -74,6 +76,13 @@ export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]):
 export function expired(oldestFirst: readonly GenerationHead[], keep: number): number[] {
   const kept = new Set([...oldestFirst.filter(({ isFinished }) => isFinished).slice(-keep), ...oldestFirst.slice(-1)]);
   return oldestFirst.filter((generation) => !kept.has(generation)).map(({ number }) => number);
+}
+
+/** Without `--keep`, a schedule drops no generation that the backup has kept so far, and a count that was chosen for it stays. */
+export function keepOfSchedule(everyMs: number, earlier: { readonly everyMs: number; readonly keep: number } | undefined, keptSoFar = 0): number {
+  const daysOfRuns = (interval: number): number => Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / interval)));
+  if (earlier !== undefined && earlier.keep !== daysOfRuns(earlier.everyMs)) return earlier.keep;
+  return Math.min(LIMITS.keepMax, Math.max(daysOfRuns(everyMs), earlier?.keep ?? 0, keptSoFar));
 }
 
 /** The files to read back in this run: those after the cursor, round the end, until the budget is used. */

@@ -26,10 +26,10 @@ export async function openBackup(path: string, invocation: Invocation, context: 
 
 interface Skipped {
   readonly number: number;
-  readonly why: 'damaged' | 'dated in the future';
+  readonly why: 'damaged' | 'dated in the future' | 'dated after a later generation, so a clock was wrong';
 }
 
-/** The newest generation that fits, and the later ones that might have fitted too. */
+/** The newest generation that fits, and the others that might have fitted too. */
 export async function chooseGeneration(
   folder: BackupFolder,
   wanted: number | undefined,
@@ -39,7 +39,7 @@ export async function chooseGeneration(
   for (const number of numbers.toReversed().filter((each) => wanted === undefined || each === wanted)) {
     const { generation } = await folder.readGeneration(number);
     if (generation === undefined) skipped.push({ number, why: 'damaged' });
-    else if ((generation.time ?? 0) <= asOf) return { generation, skipped };
+    else if ((generation.time ?? 0) <= asOf) return { generation, skipped: skipped.concat(await datedLater(folder, number, asOf)) };
     else if (isInFuture(generation.time ?? 0, Date.now())) skipped.push({ number, why: 'dated in the future' });
     else skipped.length = 0; // those after this one are too late as well
   }
@@ -49,4 +49,14 @@ export async function chooseGeneration(
     });
   const what = wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
   throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, { next: `List them with \`robonet store backups ${folder.path}\`.` });
+}
+
+/** The last generation before the chosen one whose date has passed and is after the time. Nothing tells which of the two dates is right. */
+async function datedLater(folder: BackupFolder, chosen: number, asOf: number): Promise<Skipped[]> {
+  const now = Date.now();
+  for (const number of asOf >= now ? [] : (await folder.numbers()).filter((each) => each < chosen).toReversed()) {
+    const time = (await folder.readGeneration(number)).generation?.time ?? 0;
+    if (time > asOf && time <= now) return [{ number, why: 'dated after a later generation, so a clock was wrong' }];
+  }
+  return [];
 }

@@ -4,12 +4,10 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
 import { errors } from '#agent/features/objects/engine/errors.ts';
 import { asFolder } from '#agent/features/objects/names.ts';
-import { counting, finish, patient, rethrowLocal, transfer } from '#agent/features/objects/transfer.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { counting, finish, finishDryRun, patient, rethrowLocal, transfer } from '#agent/features/objects/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { isCopyOf, resolve } from './generations.ts';
@@ -79,12 +77,11 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   if (volumes.restored.length > 0) report.volumes = volumes.restored;
   would.push(...volumes.restored.map((name) => `restore volume ${name}`));
   if (isDryRun) {
-    sayWould(context, ...would, ...report.failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
     const checked = onlyMissing
       ? 'no object is missing. The backup was not read; leave out --missing to verify it'
       : `${only === '' ? `generation ${generation.number}` : `"${only}" in the backup`} is intact, and the store has all of its objects`;
     if (would.length + report.failed.length === 0) output.note(printable(`Nothing to restore: ${checked}.`));
-    return report.failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+    return finishDryRun(context, would, 'restore', report.failed);
   }
   for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
   for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));

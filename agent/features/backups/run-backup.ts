@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { ObjectInfo } from '#agent/features/objects/contract.ts';
+import { errors as objectErrors } from '#agent/features/objects/engine/errors.ts';
 import { writtenAt } from '#agent/features/objects/history.ts';
 import { latestUnder, objectsUnder } from '#agent/features/objects/names.ts';
 import { type Advance, counting, transfer, type TransferReport } from '#agent/features/objects/transfer.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { diskFault } from './disk.ts';
@@ -177,7 +178,12 @@ export class BackupRun {
 
   async #copy(entry: Entry, present: Set<string>, advance: Advance): Promise<void> {
     const content = this.#client.stream('objects.get', { name: entry.name, version: entry.version }, { signal: this.#context.signal });
-    await this.#folder.write(entry, counting(content, advance)).catch((error: unknown) => this.#rethrow(error));
+    await this.#folder.write(entry, counting(content, advance)).catch((error: NodeJS.ErrnoException) => {
+      // The other objects may fit.
+      if (error.code === 'EFBIG')
+        throw new Fault(objectErrors['RN-OBJECT-006'], "it is too large for the disk's file system; FAT32 takes 4 GiB", { cause: error });
+      this.#rethrow(error);
+    });
     present.add(entry.version);
   }
 

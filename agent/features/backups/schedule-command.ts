@@ -12,10 +12,10 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { DAY, SECOND } from '#core/time/time.ts';
+import { SECOND } from '#core/time/time.ts';
 import { placeOf } from './backup-command.ts';
 import type { Destination } from './contract.ts';
-import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { keepOfSchedule } from './generations.ts';
 import { problemOf } from './report.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
@@ -35,15 +35,23 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     return undefined;
   }
   if (node === undefined) throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
-  const before = await client.call('backups.list', {});
+  const place = { host: node, path };
+  let before = await client.call('backups.list', {});
+  const isIdle = async (): Promise<boolean> => !(await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
   if (everyMs === undefined) {
     if (invocation.number('keep') !== undefined || invocation.flag('systemDisk'))
       throw new Fault('RN-CLI-001', '--keep and --system-disk change a schedule', { next: 'Add --every with its interval.' });
+    // That run has listed the store already, so its result says nothing about what was stored since.
+    if (!dryRun && !(await isIdle())) {
+      const note = setTimeout(() => output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)), 2 * SECOND);
+      await nextResult(client, place, before, context.signal, isIdle).finally(() => clearTimeout(note));
+      before = await client.call('backups.list', {});
+    }
     await client.call('backups.run', { node, path, dryRun });
     if (dryRun) return sayWould(context, `start the backup to ${path} on ${node}`);
   } else {
-    const daysOfRuns = Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / everyMs)));
-    const keep = invocation.number('keep') ?? before.find((each) => each.host === node && each.path === path)?.schedule?.keep ?? daysOfRuns;
+    const known = before.find((each) => each.host === node && each.path === path);
+    const keep = invocation.number('keep') ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
     const { request } = await client.call('backups.schedule', { node, path, everyMs, keep, systemDisk: invocation.flag('systemDisk'), dryRun });
     const what = `to ${path} on ${node} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
     if (dryRun) return sayWould(context, `back up ${what}`);
@@ -51,12 +59,14 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     output.line(printable(`scheduled a backup ${what}`));
     output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
   }
-  const follow = (): Promise<Destination | undefined> => nextResult(client, { host: node, path }, before, context.signal);
+  const follow = (): Promise<Destination | undefined> => {
+    const deadline = performance.now() + FOLLOW_MS;
+    return nextResult(client, place, before, context.signal, () => performance.now() >= deadline);
+  };
   let result = await follow();
   if (everyMs === undefined && result === undefined) {
     output.note(printable(`waiting for ${node}; Ctrl-C leaves the run going`));
-    for (let isRunning = true; isRunning && result === undefined; result = await follow())
-      ({ isRunning } = await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal }));
+    for (let isRunning = true; isRunning && result === undefined; result = await follow()) isRunning = !(await isIdle());
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   const problem = result && problemOf(result, Date.now());
@@ -77,21 +87,30 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   return undefined;
 }
 
+type Place = Pick<Destination, 'host' | 'path'>;
+
+/** The result of a run that `before` does not have. Undefined if none has come when `isOver` says so. */
 async function nextResult(
   client: AgentClient,
-  place: Pick<Destination, 'host' | 'path'>,
+  place: Place,
   before: readonly Destination[],
   signal: AbortSignal,
+  isOver: () => Promise<boolean> | boolean,
 ): Promise<Destination | undefined> {
   const runOf = ({ host, lastGood, lastFailure }: Destination): string => `${host} ${lastGood?.at} ${lastFailure?.at}`;
   const known = new Set(before.map(runOf));
-  for (const deadline = performance.now() + FOLLOW_MS; performance.now() < deadline && !signal.aborted; await sleep(POLL_MS)) {
+  for (; ; await sleep(POLL_MS)) {
+    // Asked first, so that a result which arrives meanwhile is seen.
+    const isLastLook = await isOver();
     const backups = await client.call('backups.list', {}, { signal });
-    // Several nodes may use the same path. A node that was not given by its name matches any of them.
-    const atPath = backups.filter(({ path }) => path === place.path);
-    const named = atPath.filter(({ host }) => host === place.host);
-    const found = (named.length > 0 ? named : atPath).find((each) => (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)));
-    if (found !== undefined) return found;
+    const found = matching(backups, place).find((each) => (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)));
+    if (found !== undefined || isLastLook) return found;
   }
-  return undefined;
+}
+
+/** Several nodes may use the same path. A node that was not given by its name matches any of them. */
+function matching(backups: readonly Destination[], place: Place): Destination[] {
+  const atPath = backups.filter(({ path }) => path === place.path);
+  const named = atPath.filter(({ host }) => host === place.host);
+  return named.length > 0 ? named : atPath;
 }

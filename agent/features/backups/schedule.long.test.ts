@@ -1,6 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
+import { ObjectStore } from '#agent/features/objects/object-store.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
@@ -39,6 +41,42 @@ test('a schedule runs on its node, and another node reports its age and its fail
     await store('backup', folder, '--on', 'b', '--off');
     expect(await a.client.call('backups.list', {})).toEqual([]);
   } finally {
+    await mesh.stop();
+    rmSync(disk, { recursive: true });
+  }
+}, 180_000);
+
+test('--on waits for a long run, reports one that began after the command, and tells of repairs', async () => {
+  const mesh = await startAgents(['a']);
+  const [a] = mesh.agents;
+  const disk = mkdtempSync('/dev/shm/backups-');
+  const backup = (...words) => a.robonet(['store', 'backup', disk, ...words]);
+  const put = (name) => a.client.call('objects.put', { name }, { body: [Buffer.from(name)] });
+  const { read } = ObjectStore.prototype;
+  try {
+    const first = await put('first');
+    await backup('--keep', '100');
+    expect((await backup('--on', 'a', '--every', '1d')).out).toContain('keeping 100 generations');
+
+    const [reading, released] = [Promise.withResolvers(), Promise.withResolvers()];
+    vi.spyOn(ObjectStore.prototype, 'read').mockImplementation(async function* (reference, ...rest) {
+      if (reference.name === 'second') reading.resolve();
+      await (reference.name === 'second' ? released.promise : sleep(reference.name === 'third' ? 31_000 : 0));
+      yield* read.call(this, reference, ...rest);
+    });
+    await put('second');
+    await a.client.call('backups.run', { node: 'a', path: disk });
+    await reading.promise;
+    await put('third');
+    const waiting = backup('--on', 'a');
+    await sleep(1_000).then(released.resolve);
+    expect(await waiting).toMatchObject({ code: 0, out: expect.stringContaining('3 objects'), err: expect.stringContaining('Ctrl-C leaves the run going') });
+
+    rmSync(join(disk, 'data', first.version));
+    expect(await backup('--on', 'a')).toMatchObject({ code: 0, err: expect.stringContaining('copied 1 damaged or missing object again') });
+    expect(a.platform('backups').problems()).toContainEqual(expect.objectContaining({ code: 'BACKUP_DAMAGED' }));
+  } finally {
+    vi.restoreAllMocks();
     await mesh.stop();
     rmSync(disk, { recursive: true });
   }

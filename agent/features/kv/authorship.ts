@@ -1,13 +1,11 @@
 /** Says which operator asked for a change of values. The store itself knows only the member that sent it. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { KV_OPERATOR_KEY as KEY } from '#agent/platform/store-quotas.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { OPERATOR_NAME } from '#mesh/approvals/operators.ts';
 import type { Store } from '#mesh/driver/store/store.ts';
 import { type Committed, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
-
-/** Holds `NAME PROOF`, and describes the transaction that wrote it. */
-const KEY = 'kv/operator';
 
 export interface Requester {
   readonly name: string;
@@ -20,8 +18,8 @@ export async function transactAs(store: Store, { kind, name, proof = '' }: Princ
   try {
     return await store.transact({ ...transaction, writes: [...transaction.writes, { kind: 'put', key: KEY, value: Buffer.from(`${name} ${proof}`) }] });
   } catch (error) {
-    // A full store must still accept deletions.
-    if (!isFault(error, STORE_ERRORS.quota)) throw error;
+    // Deletions must work even if the whole store is full, which agents without quotas can cause.
+    if (!isFault(error, STORE_ERRORS.quota) || transaction.writes.some((write) => write.kind === 'put')) throw error;
     return store.transact(transaction);
   }
 }

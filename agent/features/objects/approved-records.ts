@@ -15,6 +15,12 @@ export function approvedLists(platform: Platform): string[] {
     .entries.flatMap(({ value }) => value);
 }
 
+/** When versions were last freed on request, which ends the key of each approval. */
+export function lastFreedAt(platform: Platform): number {
+  const { entries } = listsOf(platform).local.list('');
+  return Math.max(0, ...entries.map(({ key }) => Number(key.split('-')[1]) || 0));
+}
+
 /** Also drops the oldest approvals beyond the limit. */
 export function requestFreeing(platform: Platform, digests: readonly string[], reason: string): Promise<PendingWrite> {
   const lists = listsOf(platform);
@@ -22,7 +28,7 @@ export function requestFreeing(platform: Platform, digests: readonly string[], r
     .list('')
     .entries.toSorted((a, b) => b.revision - a.revision)
     .slice(LIMITS.freeListsMax - 1);
-  const put = { kind: 'put' as const, key: randomBytes(8).toString('hex'), value: [...digests] };
+  const put = { kind: 'put' as const, key: `${randomBytes(8).toString('hex')}-${Math.floor(platform.clock.now().wall)}`, value: [...digests] };
   return lists.requestApproval({ writes: [put, ...oldest.map(({ key }) => ({ kind: 'delete', key }) as const)] }, reason);
 }
 

@@ -12,7 +12,7 @@ import { forEachLimited } from './engine/concurrency.ts';
 import { errors, notFound } from './engine/errors.ts';
 import { counted } from './wording.ts';
 import { asFolder, latestUnder } from './names.ts';
-import { finish, patient, transfer } from './transfer.ts';
+import { finish, finishDryRun, patient, requireCopy, transfer } from './transfer.ts';
 
 const DELETIONS_AT_ONCE = 16;
 
@@ -28,7 +28,11 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
     throw new Fault(errors['RN-OBJECT-005'], `"${typed}" is a folder with ${counted(inFolder.length, 'object')}`, { next: 'Add -r to delete all of them.' });
   if (names.length === 0) throw notFound(typed);
   const what = names.length === 1 ? names.join() : counted(names.length, 'object');
-  if (invocation.flag('dryRun')) return sayWould(context, ...names.map((name) => `${purge ? 'purge all versions of' : 'delete'} ${name}`));
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      names.map((name) => `${purge ? 'purge all versions of' : 'delete'} ${name}`),
+    );
   let freeing: string | undefined;
   await forEachLimited(names, DELETIONS_AT_ONCE, async (name) => {
     ({ freeing } = await client.call('objects.remove', { name, purge, acceptRisk }, patient(context)));
@@ -83,8 +87,10 @@ export async function restore(invocation: Invocation, context: VerbContext): Pro
   if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
   const report = await transfer(context, items, !isRecursive, async ({ name }) => {
     const { from, object } = await client.call('objects.restore', { name, ...input }, patient(context));
+    if (object === null) requireCopy(from);
     return object ?? from;
   });
-  if (input.dryRun) return sayWould(context, ...report.done.map(({ name, version }) => `restore version ${version} of ${name}`));
-  return finish(context, report, 'restored');
+  if (!input.dryRun) return finish(context, report, 'restored');
+  const would = report.done.map(({ name, version }) => `restore version ${version} of ${name}`);
+  return finishDryRun(context, would, 'restore', report.failed);
 }

@@ -139,6 +139,7 @@ export const retentionPolicy = z.strictObject({
   keepMs: count.describe('for names in no listed folder'),
   purgeGraceMs: count,
   folders: z.array(z.strictObject({ folder: z.string(), keepMs: count })),
+  freedAt: count.optional().describe('when versions in any folder were last freed before their time; 0 if never'),
 });
 
 const moveRequest = z.strictObject({ path: z.string().startsWith('/').nullable().describe('null for the system disk'), replace: flag });

@@ -64,12 +64,10 @@ export function mtimeOf(object: ObjectInfo): number {
   return attributesOf(object).mtimeMs ?? object.storedAt;
 }
 
-export type LocalState = 'current' | 'newer' | 'outdated';
-
-/** `current` goes by content. `newer` is a local file that a download would destroy, also after an edit that kept its date. */
-export async function compare(path: string, object: ObjectInfo, content: ContentCheck): Promise<LocalState> {
+/** `current` goes by content. A file with other content is `newer` also after an edit that kept its date. */
+export async function compare(path: string, object: ObjectInfo, content: ContentCheck): Promise<'absent' | 'current' | 'newer' | 'older'> {
   const found = await statIfExists(path);
-  if (found === undefined) return 'outdated';
+  if (found === undefined) return 'absent';
   if (!found.isFile() && !found.isSymbolicLink())
     throw new Fault(errors['RN-OBJECT-006'], `${path} is ${found.isDirectory() ? 'a folder, ' : ''}not a regular file`, {
       next: 'Choose another path, or - for standard output.',
@@ -77,7 +75,7 @@ export async function compare(path: string, object: ObjectInfo, content: Content
   if (found.isSymbolicLink() === isLink(object) && (await content.matches(path, found, object).catch(ignoreUnreadable))) return 'current';
   // A date in the future would make every local edit look older.
   if (mtimeOf(object) > Date.now() + CLOCK_SKEW_MS) return 'newer';
-  return found.mtimeMs < mtimeOf(object) && !isSameTime(mtimeOf(object), found.mtimeMs) ? 'outdated' : 'newer';
+  return found.mtimeMs < mtimeOf(object) && !isSameTime(mtimeOf(object), found.mtimeMs) ? 'older' : 'newer';
 }
 
 export function ignoreUnreadable(error: NodeJS.ErrnoException): false {

@@ -182,9 +182,52 @@ test('a name without a version from that time is reported and not deleted', asyn
   await expect.poll(async () => (await json('versions', 'aged/freed')).objects, { timeout: 20_000 }).toHaveLength(1);
   const got = await store('get', 'aged', path('aged-then'), '--as-of', then);
   expect(got).toMatchObject({ code: 2, err: expect.stringContaining('aged/freed: its earlier versions have expired') });
-  expect((await store('restore', 'aged', '--as-of', then, '--mirror', '--dry-run')).out).not.toContain('delete aged/freed');
+  expect(got.err).toMatch(/were freed on .* may be missing/);
+  expect((await store('get', 'aged', path('aged-then'), '--as-of', then, '--dry-run')).code).toBe(2);
+  const preview = await store('restore', 'aged', '--as-of', then, '--mirror', '--dry-run');
+  expect(preview).toMatchObject({ code: 2, out: expect.not.stringContaining('delete aged/freed') });
+  expect((await store('get', '/', path('aged-all'), '--as-of', then, '--dry-run')).out).toContain('would write aged/same');
+  await store('retention', 'aged', '0');
+  expect((await store('get', 'aged', path('aged-then'), '--as-of', then)).err).toContain('kept for only 0');
   expect(await json('restore', 'aged', '--as-of', then, '--mirror')).toMatchObject({ removed: ['aged/added'], failed: [{ name: 'aged/freed' }] });
   expect(await names('aged')).toContain('aged/freed');
+});
+
+test('--as-of names an object that was purged since, and accepts its restored copy', async () => {
+  const { Freeing } = await import('./freeing.ts');
+  const held = vi.spyOn(Freeing.prototype, 'onOwnPurge').mockReturnValue();
+  sh('mkdir held; echo one > held/purged; echo two > held/same');
+  await store('put', path('held'));
+  await sleep(5);
+  const then = new Date().toISOString();
+  await sleep(5);
+  await store('rm', '--purge', 'held/purged').finally(() => held.mockRestore());
+  expect(await store('restore', 'held', '--as-of', then)).toMatchObject({ code: 2, err: expect.stringContaining('held/purged: it was purged') });
+  await store('restore', 'held/purged');
+  expect((await store('restore', 'held', '--as-of', then, '--mirror')).code).toBe(0);
+  expect(await names('held')).toEqual(['held/purged', 'held/same']);
+});
+
+test('times that could mean days, months or a date are refused', async () => {
+  for (const duration of ['30', '6m', '1M']) expect((await store('retention', 'docs', duration)).err).toContain('ambiguous');
+  for (const time of ['20260301', '1M']) expect((await store('get', 'docs', '--as-of', time)).err).toContain('ambiguous');
+});
+
+test('an older local file is overwritten only if the store has its content', async () => {
+  sh('mkdir camera; echo first > camera/a.jpg; echo first > camera/b.jpg; touch -d 2020-01-01 camera/*; cp -a camera card');
+  await store('put', path('camera'));
+  sh('echo second | tee camera/*.jpg; echo "only copy" > card/b.jpg; touch -d 1970-01-02 card/b.jpg');
+  await store('put', path('camera'));
+  expect((await json('get', 'camera', path('card'), '--dry-run')).would.filter((line) => line.startsWith('keep'))).toHaveLength(1);
+  expect((await store('get', 'camera', path('card'))).err).toContain('b.jpg had content that the store lacks');
+  expect(sh('cat card/*')).toBe('second\nsecond\nonly copy\n');
+});
+
+test('a dry run fails for the files that an upload would refuse', async () => {
+  sh('mkdir huge; truncate -s 65G huge/image');
+  expect(await store('put', path('huge'), '--dry-run')).toMatchObject({ code: 2, out: expect.stringContaining('would fail to store huge/image') });
+  expect((await store('put', path('huge/image'), '--dry-run')).err).toContain('the limit is');
+  sh('rm -r huge');
 });
 
 test('a local edit is kept although the stored file is dated in the future', async () => {
@@ -332,6 +375,7 @@ test('a mirror keeps a local file whose stored version has no copy left', async 
   await store('scrub');
   expect((await store('get', 'album', path('album'), '--mirror')).err).toContain(`kept ${path('album/only')}`);
   expect(readdirSync(path('album'))).toEqual(['only', 'other']);
+  expect(await store('restore', '-r', 'album', '--dry-run')).toMatchObject({ code: 2, out: expect.stringContaining('fail to restore album/only') });
 });
 
 test('a folder that S3 clients wrote goes down and up without losing their metadata and tags', async () => {

@@ -18,7 +18,6 @@ import {
   compare,
   differingAttributes,
   download,
-  type LocalState,
   makeFolder,
   mtimeOf,
   safeParts,
@@ -33,7 +32,10 @@ import { readTree } from './local-tree.ts';
 import { asFolder, foldersOf, historyUnder, objectsUnder } from './names.ts';
 import { ReadOnlyFolders } from './read-only-folders.ts';
 import { SimilarNames } from './similar-names.ts';
-import { type Advance, finish, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
+import { type Advance, finish, finishDryRun, patient, requireCopy, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
+
+/** A file that is `newer`, or `unstored` because the store lacks its content, is kept under another name. */
+type LocalState = 'current' | 'replaceable' | 'newer' | 'unstored';
 
 interface Session {
   readonly client: AgentClient;
@@ -54,10 +56,14 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const client = clientFor(invocation);
   const { object, objects, unknown = [] } = await select(client, name, invocation, context);
   collectBuffersEarly();
-  if (typed === '-') {
+  // /dev/stdout is a link, which a download would replace.
+  if (typed === '-' || typed === '/dev/stdout') {
     if (object === undefined || output.json)
       throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', { next: 'Name a file or folder instead of -.' });
-    if (invocation.flag('dryRun')) return sayWould(context, `write ${name} to standard output`);
+    if (invocation.flag('dryRun')) {
+      requireCopy(object);
+      return sayWould(context, `write ${name} to standard output`);
+    }
     for await (const piece of client.stream('objects.get', { name, version: object.version }, { signal })) {
       output.passOn('stdout', piece);
       await output.drained(signal);
@@ -97,7 +103,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
           return write(session, object, target, await stateOf(session, target, object), advance);
         });
   const failed = report.failed.concat(unknown);
-  if (session.isDryRun) return sayWould(context, ...session.would, ...failed.map((each) => `fail to download ${each.name}: ${each.error}`));
+  if (session.isDryRun) return finishDryRun(context, session.would, 'download', failed);
   return finish(context, { ...report, failed, ...(session.kept.length > 0 && { kept: session.kept }) }, 'downloaded', ` to ${target}`);
 }
 
@@ -145,7 +151,7 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     const [parents, path] = [parts.slice(0, -1), join(target, ...parts)];
     if (folderNames.has(`${object.name}/`))
       throw new Fault(errors['RN-OBJECT-006'], 'the store also has a folder of that name; download the object by itself, under another name');
-    if (isCleared(parts)) return write(session, object, path, 'outdated', advance);
+    if (isCleared(parts)) return write(session, object, path, 'replaceable', advance);
     return similar.guard(object.name, target, parts, async () => {
       await checkFolders(target, parents);
       const state = await stateOf(session, path, object);
@@ -161,7 +167,7 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
     work: Parameters<typeof transfer<Item>>[3],
   ): Promise<TransferReport> => {
     const result = await transfer(context, items, false, work, 1);
-    report.failed.push(...result.failed);
+    for (const failure of result.failed) report.failed.push(failure);
     return result;
   };
   await inTurn(objects.filter(isFolderMarker), async ({ name }) => {
@@ -207,26 +213,39 @@ function wouldSet({ would }: Session, path: string, found: Stats | undefined, at
   if (differing.length > 0) would.push(`set the ${differing.join(' and ')} of ${path}`);
 }
 
-/** A mirror replaces a newer file if the store retains its content. */
-async function stateOf({ content, history }: Session, path: string, object: ObjectInfo): Promise<LocalState> {
+/** A date proves nothing about the content, so a file is replaced only if the store retains that. Only a mirror replaces a newer one. */
+async function stateOf({ client, context, content, history, isForced }: Session, path: string, object: ObjectInfo): Promise<LocalState> {
   const state = await compare(path, object, content);
-  const others = history?.get(object.name)?.filter(({ version }) => version !== object.version) ?? [];
-  return state === 'newer' && others.length > 0 && (await isRetained(content, path, await lstat(bytesOf(path)), others)) ? 'outdated' : state;
+  if (state === 'current') return state;
+  if (state === 'absent' || isForced) return 'replaceable';
+  if (state === 'newer' && history === undefined) return state;
+  const stats = await lstat(bytesOf(path));
+  const versions = history?.get(object.name) ?? (await Array.fromAsync(client.stream('objects.versions', { name: object.name }, patient(context))));
+  const others = versions.filter(({ version }) => version !== object.version);
+  if ((state === 'older' && stats.size === 0) || (await isRetained(content, path, stats, others))) return 'replaceable';
+  return state === 'newer' ? state : 'unstored';
 }
 
 async function write(session: Session, object: ObjectInfo, path: string, state: LocalState, advance: Advance): Promise<ObjectInfo> {
   const { client, context, isForced, would } = session;
   if (session.isDryRun) {
-    if (state === 'newer' && !isForced) would.push(`keep the newer ${path} as ${await asidePath(path)}`);
+    requireCopy(object);
+    if (state === 'newer' || state === 'unstored') would.push(`keep ${state === 'newer' ? 'the newer ' : ''}${path} as ${await asidePath(path)}`);
     would.push(`write ${object.name} to ${path}`);
     return object;
   }
   // Compared again, because the file may have been saved during the download.
   const beforeReplacing = async (): Promise<void> => {
-    if (isForced || (await stateOf(session, path, object)) !== 'newer') return;
+    const found = isForced ? 'replaceable' : await stateOf(session, path, object);
+    if (found === 'current' || found === 'replaceable') return;
     const keptAs = await asidePath(path);
     await rename(bytesOf(path), bytesOf(keptAs));
-    keep(session, path, keptAs, `${path} was newer than the stored file, and is kept as ${keptAs}`);
+    keep(
+      session,
+      path,
+      keptAs,
+      `${path} ${found === 'newer' ? 'was newer than the stored file' : 'had content that the store lacks'}, and is kept as ${keptAs}`,
+    );
   };
   await download(object, path, { client, signal: context.signal, advance, beforeReplacing });
   client.noteChange();

@@ -24,7 +24,7 @@ import { bytesOf, encodePath } from './local-path.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
 import { countFiles, deletedLocally, refuseIfEmptied, removeObjects, replacedByOtherKind } from './mirror.ts';
 import { asFolder, foldersOf, objectsUnder } from './names.ts';
-import { type Advance, finish, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
+import { type Advance, finish, finishDryRun, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
 
 const READ_BYTES = 256 * 1024;
 
@@ -59,7 +59,10 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   collectBuffersEarly();
   if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
   if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
-  if (invocation.flag('dryRun')) return sayWould(context, `store ${path} as ${name}`);
+  if (invocation.flag('dryRun')) {
+    if (stats !== undefined) await checkStorable({ path, name, stats }).catch(rethrowLocal);
+    return sayWould(context, `store ${path} as ${name}`);
+  }
   const { objects: namesakes } = await session.client.call('objects.list', { prefix: asFolder(name), limit: 1 }, session.options);
   if (namesakes.length > 0) session.note(`the store also has a folder ${name}, which stays; write ${name}/ to mean the folder`);
   const send = stats?.isFile() !== true || stats.size === 0 ? putStream : putFile;
@@ -95,7 +98,7 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
     if (filledFolders.has(`${file.name}/`))
       throw new Fault(errors['RN-OBJECT-005'], 'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror');
     if (isDryRun) {
-      if (file.stats.isFile()) await access(bytesOf(file.path), constants.R_OK);
+      await checkStorable(file);
       return void toSend.add(file);
     }
     const object = await (file.stats.isSymbolicLink()
@@ -117,8 +120,8 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
     const described = new Map<string, Described>(objects);
     for (const { name, stats, parents } of files) described.set(name, { name, metadata: metadataOf(stats, parents, sequence) });
     const would = [...files, ...undescribed([...described.values()])].map(({ path, name }) => `store ${path} as ${name}`);
-    const lines = [...would, ...gone.map(({ name }) => `delete ${name}`), ...report.failed.map(({ name, error }) => `fail to store ${name}: ${error}`)];
-    return sayWould(context, ...(lines.length === 0 ? ['store nothing'] : lines));
+    const lines = [...would, ...gone.map(({ name }) => `delete ${name}`)];
+    return finishDryRun(context, lines.length === 0 && isWhole ? ['store nothing'] : lines, 'store', report.failed);
   }
 
   await content.save();
@@ -129,6 +132,20 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
   );
   report.failed.push(...markers.failed);
   return finishPut(context, report);
+}
+
+/** For a dry run: throws what an upload would. */
+async function checkStorable({ path, name, stats }: Pick<LocalEntry, 'path' | 'name' | 'stats'>): Promise<void> {
+  validate(contract.api['objects.stat'].input, { name });
+  checkSize(path, stats.size);
+  if (stats.isFile()) await access(bytesOf(path), constants.R_OK);
+}
+
+function checkSize(path: string, size: number): void {
+  if (size > LIMITS.objectBytesMax)
+    throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, {
+      next: 'Split the file.',
+    });
 }
 
 function finishPut(context: VerbContext, report: TransferReport): number {
@@ -168,10 +185,7 @@ async function putFile(session: Session, { path, name, parents }: Source, advanc
   try {
     const stats = await file.stat();
     const { size } = stats;
-    if (size > LIMITS.objectBytesMax)
-      throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, {
-        next: 'Split the file.',
-      });
+    checkSize(path, size);
     const metadata = { ...inherited.metadata, ...metadataOf(stats, parents, sequence) };
     const range = (start: number, count: Advance): AsyncGenerator<Uint8Array> => readUnchanged(file, path, stats, start, count);
     async function* body(): AsyncGenerator<Uint8Array> {

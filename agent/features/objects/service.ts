@@ -7,7 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { policyOf } from './agent-environment.ts';
-import { requestRetention } from './approved-records.ts';
+import { lastFreedAt, requestRetention } from './approved-records.ts';
 import { ChangeReports } from './change-reports.ts';
 import { settings } from './contract.ts';
 import { errors, notFound } from './engine/errors.ts';
@@ -162,7 +162,8 @@ export function start(platform: Platform): Service<'objects'> {
       },
       'objects.retention': () => {
         const { keepMs, purgeGraceMs, folderKeepMs } = policyOf(platform);
-        return { keepMs, purgeGraceMs, folders: Array.from(folderKeepMs, ([folder, ms]) => ({ folder, keepMs: ms })) };
+        const folders = Array.from(folderKeepMs, ([folder, ms]) => ({ folder, keepMs: ms }));
+        return { keepMs, purgeGraceMs, folders, freedAt: lastFreedAt(platform) };
       },
       'objects.set-retention': async ({ folder, keepMs, reason }) => {
         const text = reason ?? `keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`;

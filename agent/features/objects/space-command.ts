@@ -62,6 +62,9 @@ export async function retention(invocation: Invocation, context: VerbContext): P
       next: 'For the whole store, run `robonet config set objects.keep DURATION`.',
     });
   if (folder !== undefined && duration !== undefined) {
+    // Somebody who means days or months would lose the old versions at once.
+    if (/^[\d.]+m?$/i.test(duration.trim()) && Number.parseFloat(duration) !== 0)
+      throw new Fault('RN-CLI-001', `'${duration}' is ambiguous`, { next: 'Write days or weeks, such as 30d or 26w, or minutes as 5min.' });
     const keep = duration === 'default' ? undefined : parseDuration(duration);
     if (keep?.kind === 'problem') throw new Fault('RN-CLI-001', keep.problem);
     const what = `keep old versions in ${folder}/ for ${keep === undefined ? 'the default time' : formatLimit(keep.value)}`;

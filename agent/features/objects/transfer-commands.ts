@@ -32,13 +32,14 @@ export const transferVerbs: readonly VerbSpec[] = [
   {
     name: 'get',
     summary: 'download an object or a folder',
-    description: 'A file appears only when it is complete. A newer local file is kept as NAME.local-TIME. Run it again to resume.',
+    description:
+      'A file appears only when it is complete. A local file that is newer, or whose content the store lacks, is kept as NAME.local-TIME. Run it again to resume.',
     arguments: [name, { form: '[file]', text: 'default: the last part of the name; - for standard output' }],
     options: [
       versionId,
       asOf,
       { flags: '--mirror', text: 'also delete the local files that were deleted in the store', conflicts: ['versionId', 'asOf'] },
-      { flags: '--force', text: 'overwrite newer local files; with --mirror, delete every file that the store does not have' },
+      { flags: '--force', text: 'overwrite local files without keeping them; with --mirror, delete every file that the store does not have' },
       dryRunOption,
     ],
     examples: [

@@ -2,6 +2,7 @@
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -89,6 +90,18 @@ export function finish({ output }: VerbContext, report: TransferReport, verb: st
   else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
   if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
   return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+}
+
+/** Ends a dry run with the exit code that the real run would have. `verb` is an infinitive. */
+export function finishDryRun(context: VerbContext, would: readonly string[], verb: string, failed: TransferReport['failed']): ExitCode {
+  const failures = failed.map(({ name, error }) => `fail to ${verb} ${name}: ${error}`);
+  sayWould(context, would, failures);
+  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+}
+
+/** For a dry run, which reads no content. */
+export function requireCopy({ name, copies }: ObjectInfo): void {
+  if (copies === 0) throw new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes`);
 }
 
 /** Words an error of the local file system. */

@@ -95,7 +95,7 @@ export const serviceView = z.strictObject({
   revision: z.int(),
   version: z.string().describe('digest of everything in `spec` but `replicas` and `publish`'),
   links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
-  state: z.enum(['healthy', 'starting', 'updating', 'degraded']),
+  state: z.enum(['healthy', 'starting', 'updating', 'degraded']).describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
   replicas: z.array(replicaStatus.extend({ node: z.string(), aid: z.string() })),
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),

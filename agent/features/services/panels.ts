@@ -6,12 +6,14 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { describePrivileges, describeProgram } from './containers.ts';
 import type { ServiceView } from './contract.ts';
+import { stateWord } from './state-words.ts';
 
 const TONES: Readonly<Record<string, Tone>> = {
   healthy: 'good',
   starting: 'active',
   updating: 'active',
   stopping: 'muted',
+  'scaled to 0': 'muted',
   running: 'good',
   waiting: 'active',
   completed: 'muted',
@@ -25,22 +27,22 @@ export const panels: readonly Panel[] = [
       // Listing would start the feature on a mesh that does not use it.
       if (!(await api.call('status.overview', {})).some(({ name }) => name === 'services')) return undefined;
       const services = await api.call('services.list', {});
-      const unhealthy = services.filter(({ state }) => state !== 'healthy');
+      const unhealthy = services.filter((service) => stateWord(service) !== 'healthy');
       const text = `${services.length - unhealthy.length} of ${services.length}`;
-      const note = unhealthy.map(({ name, state }) => `${name} is ${state}`).join(', ') || 'All healthy';
+      const note = unhealthy.map((service) => `${service.name} is ${stateWord(service)}`).join(', ') || 'All healthy';
       return { label: 'Services', value: { text, link: { panel: 'services' } }, note };
     },
     async load({ api, item }) {
       const services = await api.call('services.list', { name: item });
       if (item !== undefined && services[0] !== undefined) return servicePage(api, services[0]);
       const rows = services.map((service) => {
-        const { name, state, spec, replicas } = service;
+        const { name, spec, replicas } = service;
         const healthy = replicas.filter((replica) => replica.state === 'healthy').length;
         const nodes = replicas.map(({ node }) => node).join(', ');
         return {
           cells: [
             { text: name, link: { panel: 'services', item: name } },
-            stateCell(state),
+            stateCell(stateWord(service)),
             `${healthy} of ${spec.replicas}`,
             nodes || null,
             spec.port ?? null,
@@ -61,14 +63,14 @@ function linkCell(link: string | undefined): Cell {
 }
 
 async function servicePage(api: ApiCaller, service: ServiceView): Promise<readonly Block[]> {
-  const { name, state, spec, replicas, unplaced, stalled = null, author = null, leftBehind = [] } = service;
+  const { name, spec, replicas, unplaced, stalled = null, author = null, leftBehind = [] } = service;
   const log = await readLog(api, name).catch(messageOf);
   return [
     {
       kind: 'details',
       title: 'Details',
       entries: [
-        ['State', stateCell(state)],
+        ['State', stateCell(stateWord(service))],
         ['Command', { text: describeProgram(spec), code: true }],
         ...(service.links ?? []).map((link): [string, Cell] => ['Link', linkCell(link)]),
         ['Needs', spec.needs || null],

@@ -1,4 +1,4 @@
-/** The state of a service, as the sentences about services and apps give it. */
+/** The state of a service, as people read it in lists, sentences and on the web page. */
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { ServiceView } from './contract.ts';
 
