@@ -90,7 +90,10 @@ export async function restoreAsOf(invocation: Invocation, context: VerbContext, 
   if (gone.length < added.length) context.output.note(`${counted(added.length, 'newer object')} left in place; --mirror deletes them`);
   const isDryRun = invocation.flag('dryRun');
   const report = await transfer(context, objects, false, async (object) => {
-    if (isCurrent(object)) return void requireCopy(history.get(object.name)?.[0] ?? object);
+    if (isCurrent(object)) {
+      requireCopy(history.get(object.name)?.[0] ?? object);
+      return undefined;
+    }
     if (isDryRun) {
       requireCopy(object);
       return object;
