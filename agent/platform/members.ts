@@ -5,6 +5,8 @@ import { findMember, membersOf } from './peers/selection.ts';
 
 /** Capabilities and trust change without an event, so the cache also expires. */
 const CACHE_MS = 250;
+/** A node that has started hears of every running member within this time. */
+const DISCOVERY_MS = 10_000;
 const MEMBERSHIP_EVENT = /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADER_CHANGED$|VOTERS_CHANGED$)/;
 
 interface Snapshot {
@@ -18,6 +20,8 @@ interface Snapshot {
 export class Members {
   readonly #node: Pick<MeshNode, 'status' | 'onEvent'>;
   #snapshot: Snapshot | null = null;
+  /** This node's present incarnation. */
+  #run = { incarnation: null as number | null, since: 0, heardOf: new Set<string>() };
 
   constructor(node: Pick<MeshNode, 'status' | 'onEvent'>) {
     this.#node = node;
@@ -40,6 +44,14 @@ export class Members {
 
   online(): readonly NodeView[] {
     return this.list().filter(({ self, liveness }) => self || liveness === 'up');
+  }
+
+  /**
+   * Whether the failure detector has found the member down. After this node's start or a jump of its clock, `liveness` is also `down`
+   * for members that it has not heard of yet, so only this may cause a failover.
+   */
+  hasFailed(aid: string): boolean {
+    return this.get(aid)?.liveness === 'down' && (this.#run.heardOf.has(aid) || performance.now() - this.#run.since >= DISCOVERY_MS);
   }
 
   /** By name, fingerprint or identity. Throws with a suggestion if there is none. */
@@ -65,6 +77,8 @@ export class Members {
     if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
       const status = this.#node.status();
       const all = membersOf(status);
+      if (this.#run.incarnation !== status.self.incarnation) this.#run = { incarnation: status.self.incarnation, since: at, heardOf: new Set() };
+      for (const { aid, liveness } of all) if (liveness !== 'down') this.#run.heardOf.add(aid);
       this.#snapshot = { at, self: status.self, isRefused: status.state === 'refused', all, byAid: new Map(all.map((node) => [node.aid, node])) };
     }
     return this.#snapshot;

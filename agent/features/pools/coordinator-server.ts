@@ -93,7 +93,7 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
 /** A new leader of the log restarts every lease, which would delay the failover when both roles were on one node. */
 function deposeIfDown({ members, store }: Platform): void {
   const holder = store.local.get(COORDINATOR_KEY);
-  if (holder === undefined || !members.self().leader || !members.list().some(({ aid, liveness }) => aid === holder.value && liveness === 'down')) return;
+  if (holder === undefined || !members.self().leader || typeof holder.value !== 'string' || !members.hasFailed(holder.value)) return;
   store.delete(COORDINATOR_KEY, { ifRevision: holder.revision }).catch(() => undefined); // its lease expires anyway
 }
 

@@ -99,7 +99,7 @@ export class Scheduler {
   }
 
   #standing(id: string, { name, spec, author }: Assignment): Standing {
-    const { nodes, permissions, volumes } = this.#parts;
+    const { platform, nodes, permissions, volumes } = this.#parts;
     const node = nodes.find(id);
     if ((volumes.holderOf(name, spec)?.node ?? id) !== id) return 'forbidden';
     if (node === undefined || permissions.revocation(name, spec, author) !== null) return 'forbidden';
@@ -110,7 +110,8 @@ export class Scheduler {
     const seenAt = this.#seenAt.get(id);
     const unseenMs = this.#hasData(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
     const graceMs = Math.max(node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0, seenAt === undefined ? unseenMs : 0);
-    return node.liveness === 'suspect' || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
+    const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));
+    return isUncertain || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
 
   /**

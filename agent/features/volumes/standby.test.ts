@@ -18,7 +18,7 @@ async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = fa
     entry,
     read: async () => entry,
     parts: {
-      platform: { members: { list: () => members, online: () => members }, rpc: { call } },
+      platform: { members: { list: () => members, online: () => members, hasFailed: () => false }, rpc: { call } },
       demandOf: () => ({ isRunning: true, candidates: ['b', 'c'] }),
     },
     lease: { isCurrent: true, silenceMs: () => silenceMs },

@@ -138,7 +138,8 @@ export class Standby {
   }
 
   #isHolderDown(): boolean {
-    return (memberOf(this.#set.parts, this.#set.record.holder)?.liveness ?? 'down') === 'down';
+    const { parts, record } = this.#set;
+    return memberOf(parts, record.holder) === undefined || parts.platform.members.hasFailed(record.holder);
   }
 
   /**

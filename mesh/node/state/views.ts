@@ -123,7 +123,7 @@ export interface NodeView {
   readonly unstable: boolean;
   /** The link between this node and it. */
   readonly link: LinkState;
-  /** Wall clock of this node when it last heard from the peer; null for never in this run. */
+  /** Wall clock of this node when it last heard from the peer; null for never. */
   readonly lastSeen: Millis | null;
   readonly rttMs: number | null;
   /** `host:port` last used. */

@@ -172,6 +172,8 @@ export class Supervisor {
   }
 
   #onCrash(text: string): void {
+    // systemd signals the plugins' processes together with the agent.
+    if (this.#parts.platform.signal.aborted) return;
     const [now, reason] = [performance.now(), printable(text)];
     this.#crashTimes = [...this.#crashTimes.filter((at) => now - at < LIMITS.crashWindowMs), now];
     this.activity.behaviour.crashes += 1;

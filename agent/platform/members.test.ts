@@ -1,0 +1,19 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Members } from './members.ts';
+
+test('a member that this incarnation has not heard of has failed only after ten seconds', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => vi.useRealTimers());
+  const self = { aid: 'self', self: true, liveness: 'up', incarnation: 1 };
+  const nodes = [self, { aid: 'unheard', liveness: 'down' }, { aid: 'lost', liveness: 'up' }, { aid: 'up', liveness: 'up' }];
+  const members = new Members({ status: () => ({ state: 'member', mesh: {}, self: { ...self }, nodes }), onEvent: () => () => {} });
+  const failedAfter = (ms) => {
+    vi.advanceTimersByTime(ms);
+    return ['unheard', 'lost', 'up', 'stranger'].filter((aid) => members.hasFailed(aid));
+  };
+  expect(failedAfter(0)).toEqual([]);
+  nodes[2].liveness = 'down';
+  expect([failedAfter(1_000), failedAfter(8_000), failedAfter(1_000)]).toEqual([['lost'], ['lost'], ['unheard', 'lost']]);
+  self.incarnation = 2;
+  expect([failedAfter(1_000), failedAfter(10_000)]).toEqual([[], ['unheard', 'lost']]);
+});
