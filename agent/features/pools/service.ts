@@ -65,9 +65,16 @@ export function start(platform: Platform): Service<'pools'> {
         })),
       async *'pools.jobs'(query, { signal }) {
         await link.call('pools.list', query);
-        const term = link.term();
-        for await (const batch of streams.open(term.node, 'pools.list-jobs', query, { signal: AbortSignal.any([signal, term.signal]) }))
-          yield batch.map(viewOf);
+        const { batches, first } = await link.retry(async (term) => {
+          signal.throwIfAborted();
+          const opened = streams.open(term.node, 'pools.list-jobs', query, { signal: AbortSignal.any([signal, term.signal]) });
+          return { batches: opened, first: await opened.next() };
+        });
+        try {
+          for (let next = first; next.done !== true; next = await batches.next()) yield next.value.map(viewOf);
+        } finally {
+          await batches.return();
+        }
       },
       'pools.cancel': (selection) => link.call('pools.cancel-jobs', selection),
       'pools.retry': (selection) => link.call('pools.retry-jobs', selection),

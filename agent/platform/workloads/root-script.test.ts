@@ -57,5 +57,5 @@ test('a script reads its input, and fails with it', async () => {
     if (error !== undefined) throw error;
   }
   expect(await runAsRoot({ script: 'cat', words: [], input: input() })).toBe('text');
-  await expect(runAsRoot({ script: 'cat', words: [], input: input(new Error('cut off')) })).rejects.toThrow('cut off');
+  for (const script of ['cat', 'cat; false']) await expect(runAsRoot({ script, words: [], input: input(new Error('cut off')) })).rejects.toThrow('cut off');
 });

@@ -20,10 +20,8 @@ export function streamAsRoot({ script, words, input, confinedTo }: RootScript): 
 
 async function* streamInOwnUnit(command: readonly string[], input: RootScript['input'], confinedTo: string | undefined): AsyncGenerator<Uint8Array> {
   const { child, ended } = await startRootUnit(command, confinedTo);
-  const fed = feed(child.stdin, input).then(
-    () => undefined,
-    (error: unknown) => ({ error }),
-  );
+  let inputFailure: { readonly error: unknown } | undefined;
+  const fed = feed(child.stdin, input).catch((error: unknown) => void (inputFailure = { error }));
   let isRead = false;
   try {
     yield* child.stdout as AsyncIterable<Uint8Array>;
@@ -33,9 +31,10 @@ async function* streamInOwnUnit(command: readonly string[], input: RootScript['i
     await ended;
   }
   const error = await ended;
+  if (error === undefined) await fed;
+  // Input that broke off is the cause of whatever the script then reports.
+  if (inputFailure !== undefined) throw inputFailure.error;
   if (error !== undefined) throw error;
-  const failure = await fed;
-  if (failure !== undefined) throw failure.error;
 }
 
 export async function runAsRoot(script: RootScript): Promise<string> {
