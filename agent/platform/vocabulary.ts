@@ -101,7 +101,7 @@ export interface FrameSlot {
   readonly isRequired?: true;
   /** How a `text` must begin. */
   readonly startsWith?: RegExp;
-  /** Only one of its `choices` may be said. */
+  /** Only one value may be said. Otherwise several names or nodes make one call for each. */
   readonly isSingle?: true;
   /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
@@ -244,7 +244,7 @@ export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay,
 
 /** Further words of such a question. */
 export const ABOUT_STATE = `${STATE_WORDS}, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently,
-        right, cause, reason, explain, go wrong, went wrong, constantly, all time, always, any longer, in trouble, slow, flaky`;
+        right, cause, reason, explain, go wrong, went wrong, constantly, all time, always, any longer, in trouble, slow, flaky, usually, typically, these days, as intended`;
 
 /** Ways to ask for the latest of something, and for its time. */
 export const LATEST_WORDS = `last, latest, recent, most recent, most recently, newest, when, how long ago, how long since, how old, time, date, ever, at what time, what time, what day,
@@ -266,6 +266,16 @@ export const ABOUT_LOGS = `last, latest, recent, most recent, few, newest, out, 
 /** The slot for "errors in the log". `troubleIn` answers it. */
 export const LOG_TROUBLE = { type: { choices: { trouble: 'error, warning, exception, problem, failure, crash, complaining' } } } as const;
 
+export type Progress = 'running' | 'done' | { readonly failure: string };
+
+interface ProgressContext {
+  readonly api: ApiCaller;
+  /** When the call was made. */
+  readonly startedAt: number;
+}
+
+export type AnyProgress = (output: unknown, input: unknown, context: ProgressContext) => Promise<Progress>;
+
 /**
  * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:
  * sentences use all that `queries.installed` lists.
@@ -275,6 +285,10 @@ export interface Vocabulary {
   readonly topic?: string;
   readonly frames?: readonly AnyFrame[];
   readonly intents?: readonly AnyIntent[];
+  /** For each method whose change continues after it has returned, how far that is. The next step of a sentence waits until it is done. */
+  readonly progress?: {
+    readonly [Method in UnaryMethod]?: (output: OutputOf<Api[Method]>, input: InputOf<Api[Method]>, context: ProgressContext) => Promise<Progress>;
+  };
   /** Sentences for "did anything fail?", about failures that may have left no event in the timeline. */
   failures?(period: Period, api: ApiCaller): Promise<readonly string[]>;
 }

@@ -1,9 +1,10 @@
 /** Freely worded speech, and speech that must offer no change. The engine and the dialogue are the product's; the mesh has only names. */
 import { features } from '#agent/features.ts';
 import { loadNames } from '#agent/features/language/live-names.ts';
-import { loadVocabularies, nameTypesOf } from '#agent/features/language/planner.ts';
+import { loadVocabularies } from '#agent/features/language/planner.ts';
 import { changesSomething } from '#agent/features/language/reading.ts';
 import { speechGrammar } from '#agent/features/language/speech-grammar.ts';
+import { nameTypesOf } from '#agent/features/language/vocabularies.ts';
 import { utterancesOf } from '#agent/features/voice/audio/endpointer.ts';
 import { sentenceOf } from '#agent/features/voice/client/resolve.ts';
 import type { Grammar } from '#agent/features/voice/common/grammar.ts';

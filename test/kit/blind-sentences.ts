@@ -39,11 +39,10 @@ export function lineOf(graph: Graph): string {
     const narrowing = `${stepOf(stage, 'filter') === undefined ? '' : ' where'}${stepOf(stage, 'rank') === undefined ? '' : ' rank'}`;
     return stage.flatMap((step) => {
       if (step.kind === 'scatter') return [`ask ${step.questions.join()} on ${nodes}${narrowing}`];
+      if (step.kind === 'call') return [`call ${step.method} ${JSON.stringify(step.input)}`];
       return step.kind === 'act' ? [`act ${[step.action, ...step.words].join(' ')} on ${nodes}`] : [];
     });
   });
-  const call = stepOf(graph, 'call');
-  if (call !== undefined) return `call ${call.method} ${JSON.stringify(call.input)}`;
   return [...(timing === undefined ? [] : [`every ${timing.kind === 'interval' ? `${String(timing.minutes * 60)}s` : days}`]), ...parts].join('; ');
 }
 

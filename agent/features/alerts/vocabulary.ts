@@ -136,7 +136,7 @@ export const vocabulary: Vocabulary = {
       commands: ['alerts'],
       examples: ['(list|show) the silences', 'which alerts are silenced'],
       nouns: ['silences, muted, snoozed'],
-      also: `${ALERTS}, active, until, when, long`,
+      also: `${ALERTS}, active, until, when, long, end, expire, run out, last, left`,
       input: () => ({}),
       answer: ({ silences }) => ({
         text: listing(
@@ -171,8 +171,8 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.rules',
       commands: ['alerts rules'],
       examples: ['threshold of the rule {rule}'],
-      nouns: ['threshold, condition, limit, definition, defined, severity, rule'],
-      also: `${ALERTS}, configured, trigger, set to`,
+      nouns: ['threshold, condition, limit, definition, defined, severity, rule, at what point, when does'],
+      also: `${ALERTS}, configured, trigger, set to, fire, go off, kick in`,
       slots: { rule: { type: RULE, isRequired: true } },
       input: () => ({}),
       answer: ({ rules }, { rule }) => {
@@ -185,10 +185,10 @@ export const vocabulary: Vocabulary = {
       commands: ['alerts rules'],
       examples: ['(list|show [me]) [the] alert rules'],
       nouns: [
-        ALERTS,
+        `${ALERTS}, notified, alerted, warned`,
         'rule, threshold, receiver, configured, set up, defined, will, where, recipient, who gets, who receives, channel, destination, condition, setting, config',
       ],
-      also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned',
+      also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned, something breaks, something fails, something goes wrong, there is problem',
       input: () => ({}),
       answer: ({ rules, receivers, suspended, unsetSecrets = [] }) => ({
         text: `${listing(
@@ -202,7 +202,7 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.acknowledge',
       commands: ['alerts acknowledge'],
       examples: ['acknowledge the alert {alert}'],
-      verbs: 'acknowledge, ack, confirm, dismiss, mark',
+      verbs: 'acknowledge, ack, confirm, dismiss, mark, clear',
       also: 'that, this, about, as seen, as read, as acknowledged, one',
       slots: { alert: { type: ALERT, isRequired: true, after: 'alert' } },
       input: ({ alert }) => ({ alert }),
@@ -278,7 +278,7 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.notify',
       commands: ['alerts test'],
       examples: ['send a test alert'],
-      verbs: 'send, fire, trigger, raise, do, make, create, generate, push',
+      verbs: 'send, send out, fire, fire off, trigger, raise, do, make, create, generate, push',
       nouns: ['test, trial, dummy, sample', ALERTS],
       also: 'me, message',
       input: () => ({ source: 'test', summary: 'This is a test notification.' }),

@@ -98,7 +98,7 @@ export const vocabulary: Vocabulary = {
         `operator, admin, administrator, has access, have access, got access, with access, who is allowed, who may, permissions, admin access, admin rights, user account, access list, authorized, authorised, roles,
           who can access, who can control, who can manage, who can administer, who can use, who can run, who can change, who can make, who can log in, who can log into, who can approve,
           who is allowed to run, who is allowed to change, who is allowed to use, who is allowed to log in, which users, what users, list users, show users, who can get in,
-        who can get into, who has control, who has rights, who has keys, who has permission, who else can, who manages, who owns, authorised users, authorized users, =users`,
+        who can get into, who has control, who has rights, who has keys, who has got keys, who got keys, who has permission, who else can, who manages, who owns, authorised users, authorized users, =users`,
       ],
       also: `role, rights, run, command, change, thing, stuff, do, user, people, access, key, account, root, system, else, allowed, registered, mesh, granted, level, kind,
         control, manage`,

@@ -86,7 +86,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['app list'],
       examples: ['list the containers of {app}'],
-      nouns: ['container'],
+      nouns: ['container, made of, made up of, consist of, components'],
       coversNegation: true,
       also: `${ABOUT_STATE}, make up, part of, run, inside, consist`,
       slots: { app, container: { type: CONTAINER } },

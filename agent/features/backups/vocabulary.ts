@@ -17,6 +17,7 @@ import {
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { MINUTE } from '#core/time/time.ts';
 import type { Destination } from './contract.ts';
 import { isOverdue, problemOf } from './report.ts';
 
@@ -159,7 +160,7 @@ export const vocabulary: Vocabulary = {
       examples: ['back up the store'],
       verbs: BACK_UP,
       nouns: ['store, data, file, everything, now'],
-      also: CONTENTS,
+      also: `${CONTENTS}, usb, usb disk, usb drive, backup disk, external disk, external drive`,
       restate: toEachDestination,
     }),
     restatedFrame({
@@ -168,7 +169,7 @@ export const vocabulary: Vocabulary = {
       examples: ['run the store backup'],
       verbs: START,
       nouns: ['=backup, store backup, backup of store, scheduled backup'],
-      also: `${CONTENTS}, manual, manually`,
+      also: `${CONTENTS}, manual, manually, usb, usb disk, usb drive, backup disk, external disk, external drive`,
       restate: toEachDestination,
     }),
     commandFrame({
@@ -191,6 +192,15 @@ export const vocabulary: Vocabulary = {
       command: backUp,
     }),
   ],
+  progress: {
+    'backups.run': async (_, { node, path }, { api, startedAt }) => {
+      if ((await api.call('backups.run', { node, path, dryRun: true })).isRunning) return 'running';
+      const { lastGood, lastFailure } = (await api.call('backups.list', {})).find((one) => one.host === node && one.path === path) ?? {};
+      // The times are those of another node's clock.
+      if (((lastFailure ?? lastGood)?.at ?? 0) < startedAt - MINUTE) return 'running';
+      return lastFailure == null ? 'done' : { failure: `the backup failed: ${lastFailure.cause}` };
+    },
+  },
   failures: async ({ range, nodes }, api) =>
     (await api.call('backups.list', {})).flatMap(({ host, path, lastFailure }) =>
       lastFailure !== null && (nodes?.includes(host) ?? true) && isWithin(lastFailure.at, range)

@@ -168,7 +168,7 @@ export const vocabulary: Vocabulary = {
       method: 'config.get',
       commands: ['config get'],
       examples: ['(show [me]|list) the (configuration|settings) [of {node}]'],
-      nouns: [`${CONFIG}, from defaults, from default, overrides, preferences`],
+      nouns: [`${CONFIG}, changed from defaults, changed from default, from defaults, from default, overrides, preferences`],
       coversNegation: true,
       also: `effect, effective, active, value, full, complete, running, default, differ, different, non-default, custom, overridden, applied, use, using, option, like,
         diff, changed from default, customised, customized, file, everything, parameter, set up, current, in use, whole`,
@@ -201,7 +201,7 @@ export const vocabulary: Vocabulary = {
       commands: ['config history'],
       examples: ['who changed the setting {key} [{range}]'],
       nouns: [`${CHANGES}, who set`],
-      also: `${WHEN}, who`,
+      also: `${WHEN}, who, to debug, to info, to warning, to error`,
       slots: { key, range: { type: 'range' } },
       input: () => ({}),
       answer: historyAnswer,
@@ -254,7 +254,7 @@ export const vocabulary: Vocabulary = {
       method: 'config.change',
       commands: ['config set'],
       examples: ['keep {copies} copies of each file'],
-      verbs: 'keep, store',
+      verbs: 'keep, store, want',
       nouns: ['copies, replicas', 'each file, every file, each object, every object, all files, everything'],
       also: 'store, in store',
       slots: { copies: { type: 'number', isRequired: true } },
@@ -312,7 +312,7 @@ export const vocabulary: Vocabulary = {
       examples: ['rename {node} to {name}'],
       verbs: 'rename',
       also: 'node',
-      slots: { node: { type: 'node', isRequired: true }, name: { type: 'word', isRequired: true, after: 'to, as' } },
+      slots: { node: { type: 'node', isRequired: true, isSingle: true }, name: { type: 'word', isRequired: true, after: 'to, as' } },
       input: ({ node, name }) => ({ edits: [{ key: 'name', node, text: name }], by }),
       answer: changed,
     }),
@@ -330,4 +330,12 @@ export const vocabulary: Vocabulary = {
       command: ({ node, label, value }) => ['node', 'label', node, `${label}=${value}`],
     }),
   ],
+  progress: {
+    'config.change': async ({ change }, _, { api }) => {
+      if (change === null) return 'done';
+      await api.call('config.await', { version: change.version });
+      const { state = 'running' } = (await api.call('config.history', {})).find(({ id }) => id === change.id) ?? {};
+      return state === 'applied' ? 'done' : state === 'running' ? state : { failure: `the change of the settings was ${state}` };
+    },
+  },
 };

@@ -118,7 +118,7 @@ export const vocabulary: Vocabulary = {
       commands: ['forge list'],
       examples: ['how fast is the model {model}'],
       nouns: [`${SPEED}, ${CONTEXT}`],
-      also: 'big, large, long, size, run, answer, respond, generate, support, handle, token, maximum, max',
+      also: 'big, large, long, size, run, answer, respond, generate, support, handle, manage, reach, produce, token, maximum, max',
       slots: { model: { type: MODEL, isRequired: true } },
       input: () => ({}),
       answer: specsAnswer,
@@ -139,7 +139,7 @@ export const vocabulary: Vocabulary = {
       examples: ['[show] [the] token usage [{range}]', 'how many tokens (did (i|we) use|have (i|we) used) [{range}]'],
       nouns: [
         `token, ${MODELS}, ai`,
-        'token, usage, used, using, spent, consumed, consumption, energy, electricity, much power, power usage, power use, requests, prompts, queries, stats, statistics',
+        'token, usage, used, using, hogging, spent, consumed, consumption, energy, electricity, much power, power usage, power use, requests, prompts, queries, stats, statistics',
       ],
       also: `use, burn, burned, burnt, through, user, per, total, generated, made, sent, served, handled, much, heavily, far, cost, eat, eaten, who, person, people, been,
         asked, amount, daily`,

@@ -12,7 +12,7 @@ export const vocabulary: Vocabulary = {
       examples: ['ban {node} [because it was {reason}]'],
       verbs: 'ban, bar, block, blacklist, blocklist, lock out, shut out, expel, banish',
       also: 'node, from mesh, from cluster, from network, permanently, for good, because, it was, it is, it got, it has been, of mesh, of cluster, forever, was, got, as',
-      slots: { node: { type: 'node', isRequired: true }, reason: { type: { choices: REASONS } } },
+      slots: { node: { type: 'node', isRequired: true, isSingle: true }, reason: { type: { choices: REASONS } } },
       input: ({ node, reason }) => ({ node, reason: reason?.join(', ') ?? 'banned by a sentence' }),
       answer: (_, { node }) => ({ text: `The ban of ${node} is requested.` }),
     }),

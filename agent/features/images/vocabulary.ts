@@ -14,8 +14,17 @@ export const vocabulary: Vocabulary = {
       examples: ['(list|show [me]) the [container] images'],
       nouns: ['image'],
       also: `container, docker, podman, stored, pulled, cached, available, use, used, using, size, big, space, take up, downloaded, local, oci, disk, room,
-        taking up, ready, present`,
-      slots: { unused: { type: { choices: { unused: 'unused, dangling, not used, not in use, not being used, no longer used' } } } },
+        taking up, take, ready, present`,
+      slots: {
+        unused: {
+          type: {
+            choices: {
+              unused:
+                'unused, dangling, not used, not in use, not being used, no longer used, can be cleaned up, can be removed, can be deleted, can be pruned, can go, not needed',
+            },
+          },
+        },
+      },
       input: () => ({}),
       answer: (all, { unused }) => {
         const idle = all.filter(({ usedBy }) => usedBy.length === 0);

@@ -20,9 +20,9 @@ import { answerOf, detailsOf } from './answer.ts';
 import type { Mesh } from './planner.ts';
 import { problemsFor } from './problems.ts';
 import type { PlanReading } from './reading.ts';
-import { answerFor, bound, callByName, requestIn } from './stage.ts';
+import { answerFor, awaitChange, bound, callByName, requestIn } from './stage.ts';
 
-interface Plan {
+export interface Plan {
   readonly sentence: string;
   readonly id: string;
   readonly steps: Graph;
@@ -58,6 +58,7 @@ export async function printAnswer(
   return reportMissing(output, count, failed, silent);
 }
 
+/** `part`: the call is one part of a plan that is confirmed as a whole. */
 export async function callIntent(
   client: AgentClient,
   plan: Plan,
@@ -66,6 +67,7 @@ export async function callIntent(
   features: readonly Feature[],
   invocation: Invocation,
   context: VerbContext,
+  part?: { readonly isLast: boolean },
 ): Promise<number> {
   const { output, signal } = context;
   const call = stepOf(plan.steps, 'call');
@@ -86,9 +88,12 @@ export async function callIntent(
     sayWould(context, printable(commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`));
     return EXIT.ok;
   }
-  if (!intent.isReadOnly) output.note(...lines.map(output.notePalette.dim));
-  if (!intent.isReadOnly) await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
+  if (!intent.isReadOnly && part === undefined) {
+    output.note(...lines.map(output.notePalette.dim));
+    await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
+  }
   if (intent.command !== undefined) return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
+  const startedAt = Date.now();
   const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () => nameOfCaller(client, context));
   if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
   const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }), features);
@@ -100,6 +105,11 @@ export async function callIntent(
     output.palette.dim,
   );
   output.line(printable(text), ...(rows.length === 0 ? [] : table));
-  if (intent.isReadOnly) output.note(output.notePalette.dim(printable(`plan ${plan.id}: reads only, changes nothing (${intent.phrase})`)));
+  if (intent.isReadOnly && part === undefined)
+    output.note(output.notePalette.dim(printable(`plan ${plan.id}: reads only, changes nothing (${intent.phrase})`)));
+  if (part?.isLast === false && intent.progress !== undefined) {
+    output.note(output.notePalette.dim('waiting until that is done; Ctrl-C cancels the later steps'));
+    await awaitChange(intent, { input: call.input, output: result, startedAt }, bound(client, { signal }), signal);
+  }
   return EXIT.ok;
 }

@@ -1,27 +1,22 @@
 /** `robonet do "a sentence"`: parse it, show the plan, and run it. */
 import { createInterface } from 'node:readline/promises';
-import type { AgentClient } from '#agent/api/client.ts';
-import { confirmed } from '#agent/cli/confirm.ts';
 import { STRIKER_SKILL } from '#agent/features/forge/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, stagesOf, stepOf, stepsOf, stepWords } from '#agent/features/plans/graph.ts';
-import { executePlan } from '#agent/features/workflows/execute-plan.ts';
+import { stepOf } from '#agent/features/plans/graph.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { callIntent, printAnswer, type StageRun } from './do-answer.ts';
-import { costWords, outlookOf, targetsOf } from './outlook.ts';
-import { faultOf, interpret, loadMesh, type Mesh } from './planner.ts';
+import { callIntent } from './do-answer.ts';
+import { runParts } from './do-parts.ts';
+import { runStages } from './do-stages.ts';
+import { faultOf, interpret, loadMesh } from './planner.ts';
 import { loadPrevious, savePrevious } from './previous-sentence.ts';
 import { mayBeProposed } from './read-sentence.ts';
-import { planId, type Rejection } from './reading.ts';
-import { bound, conclude } from './stage.ts';
+import { planId, type Rejection, storageFault } from './reading.ts';
+import { bound } from './stage.ts';
 import { asSchedule } from './wait.ts';
-import { summaryOf } from './wording.ts';
 
 export async function doSentence(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
@@ -52,94 +47,16 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
   const plan = { sentence, id: planId(reading), steps: graph };
   const path = invocation.text('save');
   if (path !== undefined) {
+    const fault = storageFault(reading);
+    if (fault !== undefined) throw new Fault('RN-TASK-008', fault);
     const { saveWorkflow } = await import('#agent/features/workflows/save-plan.ts');
-    return saveWorkflow(
-      path,
-      { sentence, steps: stepOf(graph, 'wait') === undefined ? graph : asSchedule(graph, Date.now()) },
-      context,
-      invocation.flag('dryRun') || invocation.flag('plan'),
-    );
+    return saveWorkflow(path, { sentence, steps: asSchedule(graph, Date.now()) }, context, invocation.flag('dryRun') || invocation.flag('plan'));
   }
-  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
     return (await import('./do-schedule.ts')).keepSchedule({ client, ...plan, steps: asSchedule(graph, Date.now()) }, invocation, context);
-  return runNow(client, plan, reading.isAboutPast === true, mesh, invocation, context);
-}
-
-async function runNow(
-  client: AgentClient,
-  plan: { readonly sentence: string; readonly id: string; readonly steps: Graph },
-  isAboutPast: boolean,
-  mesh: Mesh,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<ExitCode> {
-  const { output, signal } = context;
-  const stages = stagesOf(plan.steps);
-  const heading = `plan ${plan.id}: ${effectOf(plan.steps)}`;
-  const stepLines = (stage: Graph): readonly string[] => stage.map((step) => `  ${stepWords(step)}`);
-  let targets: readonly (readonly string[])[];
-  try {
-    targets = stages.map((stage) => targetsOf(stage, mesh.status).map(({ name }) => name));
-  } catch (error) {
-    if (isFault(error, 'RN-TASK-001')) output.note(...[heading, ...stepLines(plan.steps), '  targets     no node matches'].map(printable));
-    throw error;
-  }
-  const outlook = outlookOf(plan.steps, targets, mesh.lexicon.verbs);
-  const isNarrowed = (stage: Graph): boolean => stage.some((step) => step.kind === 'filter' || (step.kind === 'rank' && step.of === undefined));
-  const lines = [
-    heading,
-    ...stages.flatMap((stage, at) => [...stepLines(stage), `  targets     ${someNames(targets[at] ?? [])}${isNarrowed(stage) ? ', if they match' : ''}`]),
-    `  cost        ${costWords(outlook)}`,
-    `  risk        ${outlook.risk}`,
-  ].map(printable);
-  if (invocation.flag('plan')) {
-    output.document('sentence', { ...plan, outlook, ...(stages.length > 1 && { stages: targets.map((names) => ({ targets: names })) }) });
-    output.line(...lines);
-    return EXIT.ok;
-  }
-  const isReadOnly = stepOf(plan.steps, 'act') === undefined;
-  if (!isReadOnly) output.note(...lines.map(output.notePalette.dim));
-  let confirmation: Promise<void> | undefined;
-  const confirm = (action: string): Promise<void> => (confirmation ??= confirmed(action, plan.id, invocation, context));
-  let exit: ExitCode = EXIT.ok;
-  let run: StageRun;
-  let hasActed = false;
-  await executePlan(plan.steps, {
-    query: async (stage) => {
-      const conclusion = await conclude(stage, mesh, bound(client, { signal }));
-      run = { client, plan, stage, mesh, conclusion };
-      const ended =
-        stepOf(stage, 'act') === undefined ? await printAnswer(run, context, isAboutPast) : (await import('./do-act.ts')).reportTargets(run, context);
-      if (exit === EXIT.ok) exit = ended;
-      return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
-    },
-    act: async (_, act) => {
-      const isDryRun = invocation.flag('dryRun');
-      const ended = await (await import('./do-act.ts')).runAction(act, run, { confirm, isDryRun }, context).catch((error: unknown) => {
-        throw isFault(error) ? inSentence(error, hasActed) : error;
-      });
-      hasActed = !isDryRun;
-      if (ended !== EXIT.ok) exit = ended;
-      return ended === EXIT.ok;
-    },
-  });
-  if (isReadOnly)
-    output.note(output.notePalette.dim(printable(`${heading} (${summaryOf(plan.steps, targets, mesh.lexicon.verbs).slice(0, -1).replace(/^C/, 'c')})`)));
-  return exit;
-}
-
-/** The fault of one step, reworded for the whole sentence, which has no --on. */
-function inSentence(fault: Fault, hasActed: boolean): Fault {
-  const next = fault.next.includes('--on') ? 'Check the names in the sentence, or name other nodes.' : fault.next;
-  const reworded = new Fault(fault, fault.message, { next, cause: fault });
-  return hasActed ? afterEarlierSteps(reworded) : reworded;
-}
-
-function effectOf(graph: Graph): string {
-  const acts = stepsOf(graph, 'act');
-  if (acts.length === 0) return 'reads only, changes nothing';
-  return acts.every(({ action }) => action === 'fetch-file') ? 'writes files to this folder, changes no node' : 'changes nodes';
+  if (reading.parts !== undefined) return runParts(client, plan, reading.parts, mesh, features, invocation, context);
+  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
+  return runStages(client, plan, reading.isAboutPast === true, mesh, invocation, context);
 }
 
 /** At a terminal, the user picks one of the choices. Otherwise they are part of the error. */

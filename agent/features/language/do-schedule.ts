@@ -2,10 +2,11 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, stepOf, type StoredGraph, stepWords } from '#agent/features/plans/graph.ts';
+import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
 import { localTime, planWords } from '#agent/features/workflows/schedule-command.ts';
 import type { Draft } from '#agent/features/workflows/schedule.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -13,17 +14,19 @@ import { printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { costWords, outlookOf } from './outlook.ts';
+import { isStorable, scheduledWorkflow } from './wait.ts';
 
 /** A sentence that was read. */
 export interface ScheduledPlan {
   readonly client: AgentClient;
   readonly sentence: string;
   readonly id: string;
-  readonly steps: StoredGraph;
+  readonly steps: Graph;
 }
 
 export async function keepSchedule({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
+  if (!isStorable(steps)) return keepWorkflow({ client, sentence, id, steps }, invocation, context);
   const draft = await client.call('schedule-draft', { steps }, { signal });
   const lines = draftLines(id, steps, draft);
   if (invocation.flag('plan')) {
@@ -40,6 +43,28 @@ export async function keepSchedule({ client, sentence, id, steps }: ScheduledPla
   const kept = await client.call('schedule-add', { sentence, steps }, { signal });
   output.document('schedule', kept);
   output.line(`Scheduled as ${kept.id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`);
+  return EXIT.ok;
+}
+
+async function keepWorkflow({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const { output, signal } = context;
+  const definition = scheduledWorkflow(sentence, steps);
+  const lines = [`plan ${id}: changes something on a schedule`, ...steps.map((step) => `  ${stepWords(step)}`)].map(printable);
+  const [problem] = await client.call('workflows.check', { definition }, { signal });
+  if (problem !== undefined) throw new Fault('RN-TASK-008', `this cannot be scheduled: ${problem.text}`, { next: 'Say it without its time to run it now.' });
+  if (invocation.flag('plan')) {
+    output.document('sentence', { sentence, id, steps, outlook: { ...outlookOf(steps, []), risk: 'change' } });
+    output.line(...lines);
+    return EXIT.ok;
+  }
+  await client.call('workflows.apply', { definition, dryRun: true }, { signal });
+  if (invocation.flag('dryRun')) return sayWould(context, printable(`save the workflow ${definition.name}: ${planWords(steps)}`)) ?? EXIT.ok;
+  output.note(...lines.map(output.notePalette.dim));
+  await confirmed('schedule', id, invocation, context);
+  const { name, nextAt } = await client.call('workflows.apply', { definition }, { signal });
+  const answer = `Saved as the workflow ${name}${nextAt === null ? '' : `, next at ${localTime(nextAt)}`}. \`robonet workflow remove ${name}\` ends it.`;
+  output.document('sentence', { sentence, id, steps, answer });
+  output.line(answer);
   return EXIT.ok;
 }
 

@@ -5,6 +5,7 @@ import { ARTICLE, type CompiledFrame, type CompiledSlot, FILLER_KEYS, GENERAL_KE
 import { NOT_A_VALUE, spokenForm } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import type { Span } from './reading.ts';
 import { durationOf, momentOf, rangeOf } from './time-range.ts';
 import { textOf } from './tokenize.ts';
 
@@ -27,6 +28,8 @@ interface Gram {
 
 export interface Said {
   readonly sentence: string;
+  /** The part of the sentence that a choice replaces. */
+  readonly span: Span;
   readonly utterance: Utterance;
   readonly lexicon: Lexicon;
   readonly now: number;
@@ -40,6 +43,7 @@ export interface Fill {
   /** Several if the words are ambiguous, or the slot takes several. None if the names are not loaded yet. */
   readonly values: readonly unknown[];
   readonly typed: string;
+  readonly start?: number;
   readonly isListed?: boolean;
 }
 
@@ -74,11 +78,11 @@ const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2,
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
 const UNLISTED = /^(published|exposed|installed|scheduled|defined|saved|pulled|downloaded)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
-const ASKS_WHETHER = /^(me|us|see|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
+const ASKS_WHETHER = /^(me|us|see|show|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
 const nounIndexes = new WeakMap<readonly CompiledFrame[], ReadonlyMap<string, readonly (readonly [string, ReadonlySet<string>])[]>>();
 const indexes = new WeakMap<readonly string[], ReadonlyMap<string, readonly string[]>>();
 
-export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon, now: number): Said {
+export function saidOf(sentence: string, span: Span, utterance: Utterance, lexicon: Lexicon, now: number): Said {
   const words = utterance.words.filter(({ text }) => !ARTICLE.test(text));
   const afterCommas = new Set(utterance.words.filter((_, at) => utterance.words[at - 1]?.text === ',').map(({ start }) => start));
   const stems = words.map(({ text }) => stemOf(text));
@@ -97,7 +101,7 @@ export function saidOf(sentence: string, utterance: Utterance, lexicon: Lexicon,
       };
     }),
   );
-  return { sentence, utterance, lexicon, now, grams, keys: new Set(grams.flat().flatMap(({ key, exact }) => [key, exact])) };
+  return { sentence, span, utterance, lexicon, now, grams, keys: new Set(grams.flat().flatMap(({ key, exact }) => [key, exact])) };
 }
 
 /** A frame whose verb and nouns are in the sentence. */
@@ -205,7 +209,7 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
           next: found.next,
           score: found.score + (isBoth ? nounScore : 0),
           bits: slotBit(slot) | (isBoth ? bits : 0),
-          fill: { slot, typed: gram.typed, ...found },
+          fill: { slot, typed: gram.typed, start: gram.start, ...found },
         });
     }
     const isSkippable = isOwn || slots.some(({ markers }) => markers.has(key)) || (fillers.has(key) && !isMeant(gram, at, search));
@@ -219,7 +223,7 @@ function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): 
   const [before, after] = [said.grams[at - 1]?.[0]?.text, said.grams[next]?.[0]?.text ?? ''];
   if (/^(was|were)$/.test(text)) return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
   if (/^(if|whether)$/.test(text)) return before !== undefined && !ASKS_WHETHER.test(before) && !/^(it|they)$/.test(after);
-  if (text === 'who') return /[^e]ed$|^(can|may)$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
+  if (text === 'who') return /[^e]ed$|^(can|may|set|put)$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
   return text === 'will';
 }
 

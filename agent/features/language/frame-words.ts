@@ -1,6 +1,6 @@
 /** A frame's word lists as look-up tables, and the function words that every frame accepts. Pure. */
 import { phrases } from '#agent/features/queries/declarations/question.ts';
-import { type AnyFrame, type FrameSlot, type NameType, STATE_WORDS } from '#agent/platform/vocabulary.ts';
+import { type AnyFrame, type AnyProgress, type FrameSlot, type NameType, STATE_WORDS } from '#agent/platform/vocabulary.ts';
 
 /** The names of the types that have been loaded. */
 export type Names = ReadonlyMap<NameType, readonly string[]>;
@@ -16,6 +16,7 @@ export interface CompiledSlot extends FrameSlot {
 export interface CompiledFrame {
   readonly frame: AnyFrame;
   readonly topic: string;
+  readonly progress: AnyProgress | undefined;
   readonly verbs: ReadonlySet<string>;
   readonly nouns: readonly ReadonlySet<string>[];
   readonly also: ReadonlySet<string>;
@@ -36,9 +37,11 @@ const QUESTION_FILLERS = `of, on, for, to, at, in, by, from, about, across, with
   roughly, approximately, general, basic, detailed, simple, actual, exact, around, through, look like, looking like, sitting, by any chance, happen to, supposed to, meant to, kind of, sort of, such, myself,
         inform, lookup, obtain, explain, present, at this moment, at this time, right this minute, as of now, in general, by now, possibly, basically, anyway, at home, in house,
         at least one, ours, mine, setup, existing, there exist, want to know, like to know, love, wish, hoping, need to know, double check, peek, glance, somewhere, someplace,
-        whichever, whatever, what machine, what node`;
+        whichever, whatever, what machine, what node, whose, floating around, lying around, kicking around, hanging around, knocking about, in there, in here, on here, handy, by chance,
+        honestly, please tell, so that i know, to be sure, for sure, once more, as things stand, for now, up to now, until now`;
 const NEGATIONS = 'not, no, no longer, without';
-const ORDER_FILLERS = 'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap';
+const ORDER_FILLERS =
+  'of, on, for, to, in, called, just, now, right now, right away, straight away, immediately, asap, for now, from now on, at once, this instant';
 
 export const FUNCTION_WORDS: readonly string[] = QUESTION_FILLERS.match(/[a-z]+/g) ?? [];
 
@@ -80,14 +83,14 @@ export function isNameType(type: FrameSlot['type'] | true | undefined): type is 
   return typeof type === 'object' && 'list' in type;
 }
 
-export function compileFrame(frame: AnyFrame, topic: string): CompiledFrame {
+export function compileFrame(frame: AnyFrame, topic: string, progress?: AnyProgress): CompiledFrame {
   const slots = Object.entries(frame.slots ?? {}).map(([name, slot]): CompiledSlot => {
     const lists = typeof slot.type === 'string' ? {} : isNameType(slot.type) ? { '': slot.type.nouns } : slot.type.choices;
     const words = Object.entries(lists).flatMap(([value, list]) => [...keysOf(list)].map((key) => [key, value] as const));
     return { ...slot, name, markers: keysOf(slot.after), words: new Map(words) };
   });
   const also = keysOf(`${frame.also ?? ''}, ${frame.coversNegation === true ? NEGATIONS : ''}`);
-  return { frame, topic, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also };
+  return { frame, topic, progress, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also };
 }
 
 /** Every word of a frame as it was declared, for the spelling corrector. */

@@ -266,6 +266,16 @@ describe('an answer', () => {
     expect(await answerTo(said, { [method]: output, 'services.history': [{ name: 'blog', action: 'stopped' }] })).toMatch(text),
   );
 
+  test('about a service finds an ordered restart, and the crashes before a stop', async () => {
+    const change = (action, spec) => ({ action, spec, at: NOW - 1_000, author: 'ada' });
+    const crash = { at: NOW - 2_000, node: 'nas', code: 'SERVICE_FAILING', level: 'warning', text: 'service blog is failing: exited' };
+    const outputs = { ...sources, 'services.list': [], 'logs.timeline': { lines: [crash], truncated: false, unreachable: [] } };
+    const restarted = [change('created', {}), change('updated', { generation: 7 })];
+    expect(await answerTo('was web restarted today?', { ...outputs, 'services.history': restarted })).toMatch(/^web was restarted by ada/);
+    for (const said of ['did blog crash?', 'did blog crash today'])
+      expect(await answerTo(said, { ...outputs, 'services.history': [change('stopped', null)] })).toMatch(/blog is failing: exited.*blog is not running/);
+  });
+
   test('says that an alert is silenced or acknowledged', async () => {
     const alerts = [
       { ...alert('Disk full', 'warning'), silenced: true },

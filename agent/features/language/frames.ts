@@ -29,7 +29,10 @@ const ALSO_ASKS = /^(open|search|scan|inspect|verify|validate|go|use|hold)$/;
 const prepared = new WeakMap<Said, { readonly candidates: readonly Candidate[]; readonly changes: ReturnType<typeof changesIn> }>();
 /** Nouns of questions that are also verbs of change. */
 const OTHER_VERBS =
-  /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence)$/;
+  /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence|secure)$/;
+/** Orders whose verb usually asks: "get the blog running again". */
+const RESULT_WANTED =
+  /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|back)( again)?$|^do an? (\w+ )?backup\b(?! check| status)/;
 /** An order that fits almost as well as the best reading is asked about. */
 const CLOSE_SCORES = 1;
 const verbSets = new WeakMap<readonly CompiledFrame[], ReadonlySet<string>>();
@@ -50,12 +53,18 @@ export function matchesOf(said: Said, frames: readonly CompiledFrame[], options:
     .sort((a, b) => b.score - a.score);
 }
 
-/** "Stop web", "can I stop web?" and "I have stopped web" do not ask whether web has stopped. */
-function changesIn({ grams, lexicon, utterance }: Said, frames: readonly CompiledFrame[]): NonNullable<FillOptions['changes']> {
+/** The verbs of the frames that never ask for something. */
+export function changeVerbsOf(frames: readonly CompiledFrame[]): ReadonlySet<string> {
   const verbs =
     verbSets.get(frames) ??
     new Set(frames.flatMap((frame) => [...frame.verbs]).filter((verb) => !FILLER_KEYS.question.has(keyOf(verb)) && !ALSO_ASKS.test(verb)));
   verbSets.set(frames, verbs);
+  return verbs;
+}
+
+/** "Stop web", "can I stop web?" and "I have stopped web" do not ask whether web has stopped. */
+function changesIn({ grams, lexicon, utterance }: Said, frames: readonly CompiledFrame[]): NonNullable<FillOptions['changes']> {
+  const verbs = changeVerbsOf(frames);
   const words = grams.map(([first]) => first?.text ?? '');
   // "Snapshot wiki": a word that nobody declares is a name.
   const isUndeclared = (word: string | undefined): boolean =>
@@ -75,6 +84,7 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
     // "Quarantine the laptop" is an order, although no frame has that verb.
     const hasObject = (): boolean => /^(the|my|our|a|an)$/.test(utterance.words[1]?.text ?? '') || lexicon.isName(words[1] ?? '') || isUndeclared(words[1]);
     const isImperative = at === 0 && OTHER_VERBS.test(word) && hasObject();
+    if (at === 0 && RESULT_WANTED.test(textOf(utterance.words))) return [{ at, next: at + 1 }];
     if (/\b(should|must)( not| never)? be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (at === 1 && /^(app|service) down \S/.test(words.join(' '))) return [{ at, next: at + 1 }];
     const next =
@@ -182,8 +192,10 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
       isStream: frame.isStream === true,
       command: frame.command?.(slots),
       restatement: frame.restate?.(slots),
-      filled: fills.map(({ slot, typed }) => ({ slot: slot.name, typed })),
+      filled: fills.map(({ slot, typed, start }) => ({ slot: slot.name, typed, start })),
       frame,
+      span: said.span,
+      progress: frame.command === undefined ? compiled.progress : undefined,
       answer: (output, context) => answerOfFrame({ compiled, fills, slots, said }, output, context),
     },
   };
@@ -229,8 +241,8 @@ function askAboutName(said: Said, frames: readonly CompiledFrame[], names: Names
   }
 }
 
-function offer(question: string, { sentence }: Said, ...sentences: readonly string[]): never {
-  return ask(question, { start: 0, end: sentence.length }, ...sentences);
+function offer(question: string, { span }: Said, ...sentences: readonly string[]): never {
+  return ask(question, span, ...sentences);
 }
 
 function valueOf(slot: CompiledSlot, fills: readonly Fill[], now: number): unknown {

@@ -1,5 +1,5 @@
 /** Bounds of sentences. */
-import { MINUTE, SECOND } from '#core/time/time.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const SENTENCE_LIMITS = {
   /** Words of one sentence; a longer one is refused unread. */
@@ -12,6 +12,12 @@ export const SENTENCE_LIMITS = {
   reasonCharactersMax: 160,
   /** Steps of one sentence. */
   clausesMax: 5,
+  /** Calls of one sentence, which may make one for each of several names or nodes. */
+  callsMax: 16,
+  /** How long a step may continue in the background while the next one waits. */
+  stepMsMax: 12 * HOUR,
+  /** How often such a step is checked. */
+  stepPollMs: SECOND,
   /** Choices offered for an ambiguous sentence. */
   choicesMax: 3,
   /** Unknown words that are checked for typos; a sentence with more is not corrected. */

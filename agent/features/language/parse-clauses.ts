@@ -1,243 +1,141 @@
-/** Splits a sentence into clauses ("update attic, then reboot it") and joins their steps. Pure. */
-import { termsFor } from '#agent/features/actions/orderable.ts';
-import type { Graph } from '#agent/features/plans/graph.ts';
-import { named } from '#agent/features/plans/verbs.ts';
-import { trim, type Utterance } from './courtesy.ts';
-import { has, isAbout, questionOf } from './disambiguate.ts';
+/** Splits words into clauses, gives each to the vocabulary that reads it, and joins them: "drain attic, then reboot it". Pure. */
+import { type Graph, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import { has } from './disambiguate.ts';
+import { isNameType } from './frame-words.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
-import { rejectQuestion } from './mood.ts';
-import { type Act, ORDER_VERBS, parseOrder } from './parse-order.ts';
-import { parseQuestion, type QuestionClause } from './parse-question.ts';
-import { isMeasured, type Selection, shownQuestions, stepsFor } from './parse-selection.ts';
-import { parseGuard, parseTarget, withGuard } from './parse-target.ts';
-import { ask, spanOf } from './reading.ts';
+import { machineStages } from './machine-stages.ts';
+import { parseCalls } from './parse-calls.ts';
+import { ask, changesSomething, ParseError, type PlanReading, sequenceOf, spanOf } from './reading.ts';
+import { clausesOf, subdivide } from './split.ts';
+import { isAboutPast } from './tense.ts';
 import { findWords, textOf, type Word } from './tokenize.ts';
+import type { Clause, Vocabularies } from './vocabularies.ts';
 
-type Stage = { readonly selection: Selection } & ({ readonly acts: readonly Act[] } | { readonly as: QuestionClause['as']; readonly isRankCounted?: boolean });
+/** What "it" stands for in the next clause. */
+interface Subject {
+  readonly words: readonly Word[];
+  readonly isNode: boolean;
+}
 
-const CONNECTOR = /^(?: ?(?:,|and|then|also|afterwards|after that|next|finally|(?:when|once) (?:that is |it is |you are )?(?:done|finished))(?!\S))+/;
-const QUESTION_START = /^(show|check|tell|list|display|see|find|give|get|report|what|which|how|is|are|scan|ping)$/;
-const GUARD =
-  /(?<!\S)(?:, )?(?:but )?(?:only )?(?<word>if|unless|provided that|provided|as long as|in case|when(?! (?:did|was|were|does|will|has) )|whenever)(?!\S)/;
-const NOW =
-  /(?<!\S)(?:right now|right away|straight away|immediately|now|asap|again|too|as well|afterwards|afterward|after that|after|first|(?:when|once) (?:it is |that is )?(?:done|finished))$/;
-/** Verbs that begin questions as well as orders. */
-const NEUTRAL_VERBS = new Set(['run', 'do', 'perform', 'get', 'give', 'bring', 'pull', 'grab', 'back', 'send', 'place', 'collect', 'take']);
+/** A clause that a feature reads has `calls`. */
+interface Read {
+  readonly words: readonly Word[];
+  readonly calls?: readonly PlanReading[];
+  readonly subject: Subject | undefined;
+}
 
-/** `isRecurring`: a schedule checks again and again, so "when" means "if". */
-export function parseClauses({ words, isQuestion, endsAsQuestion, allowsGerund, isWish }: Utterance, lexicon: Lexicon, isRecurring: boolean): Graph {
-  const clauses = split(placeLast(allowsGerund ? words.map(baseForm) : isWish ? wishAsOrder(words) : words, lexicon), lexicon);
+const PRONOUN = /^(it|its|them|their|they)$/;
+const AFTERTHOUGHT = /(?<!\S)(?:too|as well|afterwards?|after that)$/;
+
+export function parseClauses(whole: Clause, vocabularies: Vocabularies): PlanReading {
+  const { lexicon } = vocabularies;
+  const stagesOf = (clauses: readonly (readonly Word[])[]): Graph => machineStages(clauses, whole, lexicon, whole.time === 'recurring');
+  const clauseOf = (words: readonly Word[], at = 0): Clause => ({
+    ...whole,
+    words,
+    span: spanOf(words),
+    ...(at > 0 && { isWish: false, allowsGerund: false }),
+  });
+  const isWhole = (words: readonly Word[]): boolean => !(vocabularies.machines(clauseOf(words)) instanceof ParseError);
+  const certain = clausesOf(whole, lexicon);
+  const clauses = vocabularies.hasFeatures ? certain.flatMap((words) => subdivide(words, vocabularies, isWhole)) : certain;
   if (clauses.length > LIMITS.clausesMax) ask(`a sentence takes at most ${String(LIMITS.clausesMax)} steps.`);
-  const stages: Stage[] = [];
-  /** Actions that share the nodes of a later clause: "update and reboot attic". */
-  let waiting: readonly Act[] = [];
-  let leadingGuard: readonly Word[] | undefined;
-  for (const [at, clause] of clauses.entries()) {
-    const guardAt = findWords(withoutNow(clause), GUARD);
-    if (guardAt?.from === 0 && at === 0 && clauses.length > 1) {
-      leadingGuard = clause;
-      continue;
-    }
-    const previous = stages.at(-1);
-    const order = parseOrder(withoutNow(clause.slice(0, guardAt?.from)), lexicon);
-    if (order === undefined && previous !== undefined && 'acts' in previous && beginsWithName(clause, lexicon)) {
-      stages.push({ selection: parseTarget(withoutNow(clause), lexicon, true) ?? ask('which nodes?'), acts: previous.acts });
-      continue;
-    }
-    if (order === undefined) {
-      const [state, subject] = [clause.at(-1), clause.slice(0, -1)];
-      if (!isQuestion && state?.text === 'off' && subject.length > 0 && !subject.some(({ text }) => /^(is|are|which|what|who|any\w*)$/.test(text)))
-        ask('an order, or a question?', spanOf(clause), `shut down ${textOf(subject)}`, `is ${textOf(subject)} online`);
-      if (waiting.length > 0) ask('which nodes?');
-      const link = words.filter(({ start }) => start >= (clauses[at - 1]?.at(-1)?.end ?? 0) && start < (clause[0]?.start ?? 0));
-      if (previous !== undefined && 'acts' in previous && textOf(link) === 'and' && namesOtherNode(clause, previous.selection, lexicon))
-        ask('an order for one node, and then a question about another?', spanOf(link), 'and then');
-      if (leadingGuard !== undefined) ask('put the condition at the end of the question.');
-      stages.push(questionStage(clause, previous, lexicon));
-      continue;
-    }
-    // In "is attic hot? then reboot it", the question mark ends an earlier clause.
-    if (isQuestion && (previous === undefined || 'acts' in previous || endsAsQuestion)) rejectQuestion(order.acts[0]?.action ?? '');
-    if (at === 0 && /\bafter(wards?| that)?$/.test(textOf(clause))) ask('after what?');
-    const acts = [...waiting, ...order.acts];
-    if (leadingGuard !== undefined && guardAt !== undefined) ask('a sentence takes one "if".');
-    const guardWords = leadingGuard ?? (guardAt === undefined ? undefined : clause.slice(guardAt.from));
-    if (order.target === undefined && order.pronoun === undefined && previous === undefined && guardWords === undefined && at < clauses.length - 1) {
-      waiting = acts;
-      continue;
-    }
-    const guard = guardWords === undefined ? undefined : guardOf(guardWords, acts, previous, lexicon, isRecurring);
-    const isOwnSubject =
-      leadingGuard !== undefined &&
-      order.target === undefined &&
-      guard !== undefined &&
-      (guard.selection.query.on.length === 1 || (guard.isAnyNode && order.pronoun !== undefined));
-    const target = isOwnSubject ? guard.selection : (order.target ?? previous?.selection);
-    const end = withoutNow(clause.slice(0, guardAt?.from)).at(-1)?.end ?? 0;
-    if (target === undefined)
-      return ask(
-        'which nodes? Name them, or say "all nodes".',
-        { start: end, end },
-        ...(order.pronoun !== undefined
-          ? []
-          : [...lexicon.names.slice(0, lexicon.names.length > 3 ? 0 : 3), 'all nodes'].map((name) => ` ${order.preposition}${name}`)),
-      );
-    if (order.target === undefined && previous !== undefined)
-      referBack(stages, previous, acts, guard === undefined ? undefined : withGuard({ ...target, questions: usedQuestions(target) }, guard), order.pronoun);
-    else {
-      if (at > 1 && clauses[0] !== undefined && findWords(clauses[0], GUARD)?.from === 0 && leadingGuard === undefined)
-        ask('does the condition apply to both orders? Say one sentence for each.');
-      stages.push({ selection: guard === undefined || isOwnSubject ? target : withGuard(target, guard), acts });
-    }
-    [waiting, leadingGuard] = [[], undefined];
+  if (clauses.length === 1) {
+    // The machines' vocabulary may have its words in another order.
+    const graph = vocabularies.machines({ ...whole, words: certain[0] ?? [] });
+    const calls = parseCalls(whole, vocabularies, true, graph);
+    if (calls !== undefined) return checked(calls);
+    if (graph instanceof ParseError) throw graph;
+    return { kind: 'graph', graph };
   }
-  return stages.flatMap((stage) => stepsOfStage(stage, lexicon));
-}
-
-function namesOtherNode(words: readonly Word[], { query }: Selection, lexicon: Lexicon): boolean {
-  return query.on.length > 0 && lexicon.tag(words).tokens.some((token) => token.kind === 'name' && token.names.some((name) => !query.on.includes(name)));
-}
-
-function usedQuestions(selection: Selection): readonly string[] {
-  return selection.questions.filter((name) => !shownQuestions(selection).includes(name));
-}
-
-/** Adds actions on "it" or "them". They join the previous stage where possible, so that its nodes are selected only once. */
-function referBack(stages: Stage[], previous: Stage, acts: readonly Act[], guarded: Selection | undefined, pronoun: string | undefined): void {
-  const { selection } = previous;
-  const isUncounted = !('acts' in previous) && selection.rank !== undefined && selection.rank.count > 1 && previous.isRankCounted !== true;
-  if ((pronoun === 'it' && selection.query.on.length > 1) || isUncounted) ask('which nodes? Name them, or say how many.');
-  if ('acts' in previous) {
-    if (guarded === undefined) stages[stages.length - 1] = { selection, acts: [...previous.acts, ...acts] };
-    else if (isMeasured(selection)) ask('a sentence takes one condition for the same nodes.');
-    else stages.push({ selection: guarded, acts });
-    return;
-  }
-  const isSelective = isMeasured(guarded ?? selection) || selection.query.on.length + selection.query.needs.length > 0;
-  if (!isSelective || (pronoun === undefined && selection.query.on.length !== 1) || previous.as === 'presence' || previous.as === 'anomalies')
-    ask('which nodes? Name them, or say "all nodes".');
-  const target = guarded ?? { ...selection, questions: usedQuestions(selection) };
-  if (selection.questions.every((name) => target.questions.includes(name))) stages.pop();
-  stages.push({ selection: target, acts });
-}
-
-function guardOf(
-  words: readonly Word[],
-  acts: readonly Act[],
-  previous: Stage | undefined,
-  lexicon: Lexicon,
-  isRecurring: boolean,
-): ReturnType<typeof parseGuard> {
-  const { to = 0, groups = {} } = findWords(words, GUARD) ?? {};
-  const word = words[to - 1];
-  if (groups['word']?.startsWith('when') === true && !isRecurring)
-    ask('a sentence checks its condition once, now. To keep checking, add a schedule.', word, 'if', 'every 5 minutes if');
-  const service = acts.length === 1 && acts[0]?.action === 'restart-service' ? acts[0].words[0] : undefined;
-  return parseGuard(trim(words.slice(to)), groups['word'] === 'unless', lexicon, {
-    service,
-    ...(previous !== undefined && { questions: previous.selection.questions }),
+  if (clauses.slice(1).some((words) => words.at(-1)?.text === 'first') && vocabularies.beginsOrder(whole.words))
+    ask('say the steps in the order in which they run.');
+  const reads: Read[] = [];
+  for (const [at, words] of clauses.entries()) reads.push(readClause(clauseOf(words, at), reads.at(-1), vocabularies));
+  if (reads.every(({ calls }) => calls === undefined)) return { kind: 'graph', graph: stagesOf(certain) };
+  const parts = reads.flatMap(({ calls }, at): readonly PlanReading[] => {
+    if (calls !== undefined || (at > 0 && reads[at - 1]?.calls === undefined)) return calls ?? [];
+    const end = reads.findIndex((read, other) => other > at && read.calls !== undefined);
+    const run = reads.slice(at, end < 0 ? undefined : end).map(({ words }) => words);
+    return [{ kind: 'graph', graph: stagesOf(run), ...(isAboutPast(run.flat()) && { isAboutPast: true }) }];
   });
+  return checked(parts);
 }
 
-function questionStage(words: readonly Word[], previous: Stage | undefined, lexicon: Lexicon): Stage {
-  const { selection, as, tokens } = parseQuestion(words, lexicon);
-  if (previous === undefined || has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'need'))
-    return { selection, as, isRankCounted: tokens.some((token) => token.kind === 'rank' && token.isCounted) };
-  if (isMeasured(previous.selection)) ask('which nodes? They may no longer match after the first step, so name them.');
-  return { selection: { ...selection, query: previous.selection.query }, as };
-}
-
-function stepsOfStage(stage: Stage, lexicon: Lexicon): Graph {
-  const { selection } = stage;
-  if ('as' in stage) return [...stepsFor(selection), { kind: 'synthesize', as: stage.as }];
-  const terms = stage.acts.flatMap(({ action, words }) => {
-    const declared = named(lexicon.verbs.orders, action);
-    return declared === undefined ? [] : termsFor(declared, words);
-  });
-  return [...stepsFor({ ...selection, query: { ...selection.query, needs: [...new Set([...selection.query.needs, ...terms])].sort() } }), ...stage.acts];
-}
-
-function baseForm(word: Word): Word {
-  const stem = word.text.replace(/ing$/, '');
-  const verb = stem === word.text ? undefined : [stem, `${stem}e`, stem.slice(0, -1)].find((base) => ORDER_VERBS.has(base));
-  return verb === undefined ? word : { ...word, text: verb };
-}
-
-/** "Attic rebooted", after "I need". */
-function wishAsOrder(words: readonly Word[]): readonly Word[] {
-  const [first] = words;
-  return first !== undefined && /^(rebooted|restarted|updated|upgraded|patched)$/.test(words.at(-1)?.text ?? '')
-    ? [{ ...first, text: 'get', end: first.start }, ...words]
-    : words;
-}
-
-/** "On attic, restart nginx" becomes "restart nginx on attic". */
-function placeLast(words: readonly Word[], lexicon: Lexicon): readonly Word[] {
-  const at = words.findIndex((_, index) => beginsOrder(words.slice(index), lexicon));
-  if (!/^(on|from)$/.test(words[0]?.text ?? '') || at < 2 || split(words.slice(at), lexicon).length > 1 || findWords(words, GUARD) !== undefined) return words;
-  const [place, order] = [trim(words.slice(0, at)), words.slice(at)];
-  return [...order, ...place.slice(/^(reboot|shut ?down|update|upgrade)$/.test(textOf(order)) && words[0]?.text === 'on' ? 1 : 0)];
-}
-
-function beginsWithName(words: readonly Word[], lexicon: Lexicon): boolean {
-  const [first] = lexicon.tag(words).tokens;
-  return first?.kind === 'name' && first.before.every((word) => /^(the|on)$/.test(word));
-}
-
-function withoutNow(words: readonly Word[]): readonly Word[] {
-  return trim(words.slice(0, findWords(words, NOW)?.from));
-}
-
-/** Whether these words begin like an order. */
-export function beginsOrder(words: readonly Word[], lexicon: Lexicon): boolean {
-  const [first = '', second = ''] = words.slice(0, 2).map(({ text }) => text);
-  if (!ORDER_VERBS.has(first) || lexicon.isName(first)) return false;
-  if (!NEUTRAL_VERBS.has(first)) return true;
-  return (
-    `${first} ${second}` === 'back up' ||
-    words
-      .slice(1, 5)
-      .some(
-        ({ text }) =>
-          /^(script|skill|update[sd]?|upgrade[sd]?|reboot(ed)?|restart(ed)?|date|down|offline)$|\/|\.\w+$/.test(text) ||
-          lexicon.skills.includes(`skill=${text}`),
-      )
-  );
-}
-
-/** A new clause begins with an order's verb after a connector, or with a question word after an order. */
-function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Word[])[] {
-  const isGuard = findWords(words, GUARD)?.from === 0;
-  const isOrder = beginsOrder(words, lexicon);
-  for (let at = 1; at < words.length; at += 1) {
-    const length = findWords(words.slice(at, at + 8), CONNECTOR)?.to ?? 0;
-    if (length === 0 && !isGuard) continue;
-    const [head, rest] = [words.slice(0, at), words.slice(at + length)];
-    // "Nas, reboot" is one telegraphic clause.
-    if (
-      !isOrder &&
-      !isGuard &&
-      textOf(words.slice(at, at + length)) === ',' &&
-      lexicon.tag(head).tokens.every(({ kind }) => kind === 'name' || kind === 'service' || kind === 'comma' || kind === 'and')
-    )
-      continue;
-    const isNextQuestion = length > 0 && QUESTION_START.test(rest[0]?.text ?? '') && (isOrder || (!isGuard && areSeparateQuestions(head, rest, lexicon)));
-    // "Reboot attic and then shed".
-    const isNextTarget = isOrder && words.slice(at, at + length).some(({ text }) => text === 'then') && beginsWithName(rest, lexicon);
-    if (beginsOrder(rest, lexicon) || isNextQuestion || isNextTarget) return [trim(head), ...split(rest, lexicon)];
+function readClause(clause: Clause, previous: Read | undefined, vocabularies: Vocabularies): Read {
+  const { lexicon } = vocabularies;
+  const words = previous === undefined ? clause.words : clause.words.slice(0, findWords(clause.words, AFTERTHOUGHT)?.from);
+  const read = (said: readonly Word[]): Read | undefined => {
+    const calls = parseCalls({ ...clause, words: said }, vocabularies, previous === undefined);
+    return calls && { words: said, calls, subject: subjectOfCalls(calls, said) };
+  };
+  const forMachines = (said: readonly Word[]): Read => ({ words: said, subject: subjectOfMachines(said, previous, lexicon) });
+  const direct = read(words);
+  if (previous === undefined) return direct ?? forMachines(clause.words);
+  const { subject } = previous;
+  const pronoun = words.find(({ text }) => PRONOUN.test(text));
+  if (direct !== undefined && (pronoun === undefined || direct.subject !== undefined)) return direct;
+  const { tokens } = lexicon.tag(words);
+  const hasNodes = has(tokens, 'name', 'nodes', 'node', 'all');
+  if (pronoun !== undefined && !hasNodes) {
+    const replaced = subject && words.flatMap((word) => (PRONOUN.test(word.text) ? subject.words : [word]));
+    const resolved = replaced && read(replaced);
+    if (resolved !== undefined) return resolved;
+    if (direct === undefined && previous.calls === undefined) return forMachines(clause.words);
+    return direct === undefined && replaced !== undefined && subject?.isNode === true
+      ? forMachines(replaced)
+      : ask(`what does "${pronoun.text}" refer to? Name it.`);
   }
-  return [words];
+  if (direct !== undefined || previous.calls === undefined || hasNodes || vocabularies.beginsOrder(words)) return direct ?? forMachines(clause.words);
+  // "Restart web and show the logs" asks for the logs of web.
+  const own = vocabularies.machines({ ...clause, words });
+  const isGeneral = own instanceof ParseError || /^(logs|health)$/.test(stepOf(own, 'scatter')?.questions.join() ?? '');
+  const continued = subject !== undefined && isGeneral ? read([...words, ...subject.words]) : undefined;
+  if (continued !== undefined) return continued;
+  if (subject?.isNode === true) return forMachines([...words, ...subject.words]);
+  // "List the volumes and show which is the fullest" does not ask about nodes.
+  const isOfNodes = has(tokens, 'topic') && !has(tokens, 'condition', 'superlative', 'compare') && !(subject !== undefined && isGeneral);
+  return isOfNodes || own instanceof ParseError ? forMachines(clause.words) : ask(`what is "${textOf(words)}" about? Name it, or say "nodes".`);
 }
 
-/** "Show the disk of nas and which nodes are hot": each side has its own query and its own nodes. */
-function areSeparateQuestions(head: readonly Word[], rest: readonly Word[], lexicon: Lexicon): boolean {
-  const [left = [], right = []] = [head, rest].map((words) => lexicon.tag(words).tokens);
-  const isWhole = (tokens: typeof left): boolean =>
-    has(tokens, 'topic', 'condition', 'superlative', 'compare') && has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'superlative');
-  if (!isWhole(right) || has(right, 'pronoun') || rest.some(({ text }) => /^(that|those|these)$/.test(text))) return false;
-  if (isWhole(left) && (has(left, 'name') || has(right, 'name') || (has(left, 'superlative') && has(right, 'superlative')))) return true;
-  // In "show the load and which nodes are hot", the load is that of all nodes.
-  const asked = right.flatMap((token) => questionOf(token) ?? []);
-  return has(left, 'topic') && !has(left, 'condition', 'superlative', 'compare') && has(right, 'condition') && !isAbout(left, ...asked);
+/** The names that the calls are about, or else their nodes. */
+function subjectOfCalls(calls: readonly PlanReading[], words: readonly Word[]): Subject | undefined {
+  for (const isNode of [false, true]) {
+    const named = calls.map(({ intent }) =>
+      (intent?.filled ?? []).filter(({ slot }) => {
+        const type = intent?.frame?.slots?.[slot]?.type;
+        return isNode ? type === 'node' || type === 'nodes' : isNameType(type);
+      }),
+    );
+    if (named.some((fills) => fills.length > 1)) return undefined;
+    const items = named.flat().map(({ start = 0, typed }) => words.filter((word) => word.start >= start && word.end <= start + typed.length));
+    if (items.length === 0) continue;
+    const and = { text: 'and', raw: 'and', start: 0, end: 0 };
+    return { words: items.flatMap((item, at) => (at === 0 ? item : [and, ...item])), isNode };
+  }
+  return undefined;
+}
+
+function subjectOfMachines(words: readonly Word[], previous: Read | undefined, lexicon: Lexicon): Subject | undefined {
+  const { tokens } = lexicon.tag(words);
+  const [name, ...others] = tokens.filter((token) => has([token], 'name', 'nodes', 'node', 'all', 'except', 'superlative'));
+  if (name === undefined) return previous?.subject;
+  if (name.kind !== 'name' || name.names.length > 1 || others.length > 0) return undefined;
+  return { words: words.filter(({ start, end }) => start >= name.start && end <= name.end), isNode: true };
+}
+
+/** A call does not depend on an earlier answer, so a sentence must not suggest that it does. */
+function checked(parts: readonly PlanReading[]): PlanReading {
+  if (parts.length > LIMITS.callsMax) ask(`a sentence makes at most ${String(LIMITS.callsMax)} calls.`);
+  for (const [at, part] of parts.slice(0, -1).entries()) {
+    const { graph, intent } = part;
+    const hasText = Object.values(intent?.frame?.slots ?? {}).some(({ type }) => type === 'text');
+    if (hasText) ask('free text must be the last part of a sentence.');
+    if (!parts.slice(at + 1).some(changesSomething)) continue;
+    if (!changesSomething(part) || stepsOf(graph, 'synthesize').length > 0)
+      ask('does the order depend on the answer? Ask first, and then give the order by itself.');
+    if (stepOf(graph, 'filter') !== undefined) ask('does the condition apply to both orders? Say one sentence for each.');
+  }
+  return sequenceOf(parts);
 }

@@ -5,6 +5,7 @@ import { named } from '#agent/features/plans/verbs.ts';
 import { editDistance } from '#core/terminal/suggest.ts';
 import { SERVICES } from './english.ts';
 import type { Lexicon } from './lexicon.ts';
+import { ORDER_TEMPLATES, UPDATE } from './machine-vocabulary.ts';
 import type { Selection } from './parse-selection.ts';
 import { parseTarget } from './parse-target.ts';
 import { ask, ParseError, spanOf } from './reading.ts';
@@ -24,86 +25,9 @@ export interface OrderClause {
   readonly preposition: string;
 }
 
-const UPDATE = '(update|upgrade|patch)';
-const UPDATES = '[all] [latest|pending|available|new|outstanding|any] [package|system|software|os|apt] (updates|upgrades|patches)';
-const PUSH = '(push|put|upload|copy|send|deploy|transfer|distribute|place)';
-const FETCH = '(fetch|get|download|grab|pull|retrieve|collect|copy|bring) [me] [copy of] [file]';
-const COPY = '(copy|sync|back up|backup|mirror|replicate|send|transfer) [all] [new]';
-
-/**
- * Slots: `nodes` is a set of nodes, `place` the same after a preposition, `names` and `source` are node names. `service` and `package` are a
- * word that may be one, `known` a common service, `word` any word. `here` and `there` are paths. The first match that parses wins.
- */
-const TEMPLATES = Object.entries({
-  'restart-service': [
-    '(restart|bounce) (service|daemon|unit) {word} {place}',
-    '(restart|bounce) {word} (service|daemon) {place}',
-    '(restart|bounce) {service} [services] {place}',
-    '(restart|bounce) {known} [server] {place}',
-    '(restart|bounce) {known} {names}',
-    '(restart|bounce) {names} {known} [service]',
-    '{names} (restart {known}|{known} restart)',
-    '{known} (restart [on] {names}|[on] {names} restart)',
-    'give {known} {place} restart',
-  ],
-  reboot: [
-    '(turn|switch|power) {nodes} off and [back] on [again]',
-    '([soft] reboot|restart|bounce|power-cycle|power cycle) {nodes}',
-    'a (reboot|restart) of {nodes}',
-    'get {nodes} (rebooted|restarted)',
-    '(do|perform) (reboot|restart) {place}',
-    'give {nodes} [quick] (reboot|restart)',
-    '{names} (reboot|restart)',
-  ],
-  shutdown: [
-    '(shutdown|poweroff|halt|(shut|power) down|(turn|switch|power|shut) off) {nodes}',
-    '(shut|power|bring|take) {nodes} down',
-    '(bring|take) down {nodes}',
-    'take {nodes} offline',
-    'a shutdown of {nodes}',
-    '(turn|switch|power|shut) {nodes} off',
-    '{names} (shutdown|poweroff|(shut|power) down|(turn|switch|power) off)',
-  ],
-  'update-packages': [
-    `${UPDATE} [all] [outdated] (packages|software|system|os|operating system) {place}`,
-    `${UPDATE} (package {word}|{word} package|{known}) {place}`,
-    `${UPDATE} everything on {nodes}`,
-    `${UPDATE} {names} (packages|software)`,
-    `${UPDATE} packages {names}`,
-    `(install|apply|run|do|perform) ${UPDATES} {place}`,
-    'install (latest|newest) (packages|software) {place}',
-    '(run|do|perform) [full] [system|package|software|apt|apt-get] (update|upgrade) {place}',
-    '[run|do] (apt|apt-get) (upgrade|full-upgrade|dist-upgrade) {place}',
-    '(apt|apt-get) upgrade {nodes}',
-    `${UPDATE} {nodes}`,
-    '(bring|get) {nodes} (up to date|updated|upgraded|patched)',
-    '{names} (update|upgrade) [packages]',
-  ],
-  'run-skill': ['(run|execute) (skill {word}|{word} skill) {place}', '(run|execute) {skill} {place}'],
-  'run-script': [
-    '(run|execute|launch) script {file} {place}',
-    '(run|execute|launch|start|kick off) {here} [script] {place}',
-    '(run|execute) {here} {names}',
-    '[have] {names} run {here}',
-  ],
-  'fetch-file': [
-    `${FETCH} {there} (from|off [of]) {nodes} [to here|here]`,
-    '(fetch|download|grab|retrieve) [file] {there} [on] {names}',
-    '(fetch|get|download|grab|retrieve) {names} {there}',
-  ],
-  'push-file': [
-    `${PUSH} [local] [file] {file} [over] (to|at|as|into) {there} {place}`,
-    `${PUSH} [local] [file] {file} [over] (to|on|onto) {nodes} (as|at|to|under) {there}`,
-    `${PUSH} [local] [file] {file} to {names} {there}`,
-  ],
-  'copy-folder': [
-    `${COPY} {folder} [over] (from|of|on|off) {source} [over] (to|onto) {names}`,
-    `${COPY} {source} {folder} [over] (to|onto) {names}`,
-    `${COPY} {folder} [over] (to|onto) {names} from {source}`,
-    `${COPY} {folder} {source} to {names}`,
-    '{folder} [from] {source} to {names} copy',
-  ],
-}).flatMap(([action, sources]) => sources.map((source) => ({ action, template: parseTemplate(source), isVerbFirst: !/^(a |\{|\[have)/.test(source) })));
+const TEMPLATES = Object.entries(ORDER_TEMPLATES).flatMap(([action, sources]) =>
+  sources.map((source) => ({ action, template: parseTemplate(source), isVerbFirst: !/^(a |\{|\[have)/.test(source) })),
+);
 
 /** The verbs that an order can begin with. */
 export const ORDER_VERBS: ReadonlySet<string> = new Set(TEMPLATES.filter(({ isVerbFirst }) => isVerbFirst).flatMap(({ template }) => firstWordsOf(template)));

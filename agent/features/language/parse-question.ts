@@ -2,6 +2,7 @@
 import type { Step } from '#agent/features/plans/graph.ts';
 import { type Context, has, isAbout, questionOf, retag } from './disambiguate.ts';
 import type { Lexicon, Token } from './lexicon.ts';
+import { rejectQuestion } from './mood.ts';
 import { negate, type Phrase, parsePhrase, type Selection, selectionOf } from './parse-selection.ts';
 import { ask, ParseError, spanOf } from './reading.ts';
 import { textOf, type Word } from './tokenize.ts';
@@ -25,6 +26,7 @@ const ASPECT_QUERIES = { total: SIZED, free: [...SIZED, 'load'], used: [...SIZED
 
 export function parseQuestion(words: readonly Word[], lexicon: Lexicon, context: Context = {}): QuestionClause {
   if (IMPERATIVE.test(textOf(words))) throw new ParseError('refused', `"${words[0]?.text ?? ''}" changes something (class: policy), and no sentence does that`);
+  if (/\brelease (it|them)$/.test(textOf(words))) rejectQuestion('release');
   if (/\bpackages?\b/.test(textOf(words)) && /\b(installed|list)\b/.test(textOf(words)) && !/outdated|update|upgrad|date\b/.test(textOf(words)))
     ask('installed packages are not listed.', spanOf(words), 'pending updates');
   const phrase = withDefaults(parsePhrase(words, { ...context, lexicon, isStrict: false }), words, lexicon, context);
@@ -89,6 +91,8 @@ function rejectLeftovers(tokens: readonly Token[], lexicon: Lexicon): void {
 /** A unit ("in percent") or an aspect ("free") needs no condition if the answer shows it anyway. */
 function isUnused(token: Token, tokens: readonly Token[], lexicon: Lexicon): boolean {
   const questions = tokens.flatMap((other) => lexicon.question(questionOf(other) ?? '') ?? []);
+  // "Uptime in days", but not "a quiet week".
+  if (token.kind === 'unit' && token.scale.unit === 'seconds' && !token.before.includes('in') && !has(tokens, 'count')) return true;
   if (token.kind === 'unit')
     return token.text.includes('f') || !questions.some(({ columns, name }) => name !== 'logs' && columns.some(({ unit }) => unit === token.scale.unit));
   if (token.kind === 'aspect') return !isAbout(tokens, ...ASPECT_QUERIES[token.aspect]);

@@ -31,7 +31,7 @@ const RECURRING = [
   `(?:every|each|once a|once per) (?:single )?(?<part>${PART})`,
   `(?:once )?(?:every|each) (?<count>\\d+|few|other(?= ${UNIT}))(?: (?<unit>${UNIT}))?`,
   `(?:(?<times>once|twice|\\d+ times) (?:an?|per|every|each)|every|each) (?:single )?(?<unit>${UNIT})(?: on the hour)?(?: on (?<days>${DAYS}))?`,
-  `(?<adverb>hourly|half-hourly|half hourly|daily|everyday|nightly|weekly|monthly|yearly)(?: on (?<days>${DAYS}))?`,
+  `(?<adverb>hourly|half-hourly|half hourly|daily|everyday|nightly|weekly|monthly|yearly)(?! workflow| pipeline)(?: on (?<days>${DAYS}))?`,
 ].map(pattern);
 const DELAY = pattern(
   `(?<!(?:booted|restarted|updated) )(?:in|after) (?<count>\\d+) (?<unit>(?:minute|min|m|hour|hr|h)s?)(?: from now| time)?|(?<count2>\\d+) (?<unit2>(?:minute|hour)s?) from now`,
@@ -61,8 +61,7 @@ export const TIME_WORDS: readonly string[] = [
   ...[...RECURRING, DELAY, DATE, CLOCK].flatMap(({ source }) => source.replaceAll(/<\w+>|\\\w/g, ' ').match(/[a-z]{2,}/g) ?? []),
 ];
 
-/** `allowsOnce`: a single time is a request to wait. In a question it is more likely about the past. */
-export function findTime(words: readonly Word[], allowsOnce: boolean): TimePhrase | undefined {
+export function findTime(words: readonly Word[]): TimePhrase | undefined {
   let rest = words;
   const spans: Span[] = [];
   const take = (...patterns: readonly RegExp[]): Groups | undefined => {
@@ -88,7 +87,6 @@ export function findTime(words: readonly Word[], allowsOnce: boolean): TimePhras
           : ask('how often? The sentence has two schedules.');
     return { step, rest, spans, isRecurring: true };
   }
-  if (!allowsOnce) return undefined;
   const delay = take(DELAY);
   const [date, clock] = delay === undefined ? [take(DATE), take(CLOCK)] : [];
   if (spans.length === 0) return undefined;

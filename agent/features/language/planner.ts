@@ -5,21 +5,23 @@ import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
-import type { NameType, Restatement } from '#agent/platform/vocabulary.ts';
+import type { AnyProgress, NameType } from '#agent/platform/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
-import { type CompiledFrame, compileFrame, isNameType, type Names } from './frame-words.ts';
-import { typesNeeded } from './frames.ts';
+import { saidOf } from './fill-frame.ts';
+import { compileFrame, type Names } from './frame-words.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
 import { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { loadNames } from './live-names.ts';
 import { commandsOf, nearestCommand } from './nearest.ts';
+import { withNodeNames } from './node-set.ts';
 import { paraphrase } from './paraphrase.ts';
-import { analyse, type Declared, hasUnknownWord, mayHideName, readSentence, utteranceOf } from './read-sentence.ts';
-import { changesSomething, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import { hasUnknownWord, readSentence, utteranceOf } from './read-sentence.ts';
+import { applyEdits, changesSomething, type Edit, partsOfPlan, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
+import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
 
 export interface Mesh {
   readonly status: StatusAnswer;
@@ -38,9 +40,9 @@ export async function loadMesh(api: ApiCaller, now: number): Promise<Mesh> {
   return { status, now, lexicon: new Lexicon({ names: members.map(({ name }) => name), skills, pis }, verbs) };
 }
 
-type Vocabularies = Pick<Declared, 'frames' | 'intents'>;
+type Declarations = Pick<Declared, 'frames' | 'intents'>;
 
-const vocabularies = new WeakMap<readonly Feature[], Promise<Vocabularies>>();
+const vocabularies = new WeakMap<readonly Feature[], Promise<Declarations>>();
 
 /** `previous` is the sentence that this one may correct. */
 export async function interpret(
@@ -51,8 +53,7 @@ export async function interpret(
   previous?: string,
 ): Promise<Reading> {
   const reading = await inItsTense(await readInAnyWording(sentence, mesh, features, api, previous), sentence, mesh, features, api);
-  const restatement = reading.kind === 'graph' ? reading.intent?.restatement : undefined;
-  return restatement === undefined ? reading : readRestated(restatement, mesh, features, api);
+  return reading.kind === 'graph' ? readRestated(reading, sentence, mesh, features, api) : reading;
 }
 
 /** A question in a past tense whose source knows only the present goes to a history if one fits, and is marked otherwise. */
@@ -75,7 +76,9 @@ async function inItsTense(
 }
 
 /** The uptime, the system log and the security scan look back by themselves. */
-function isOnlyPresent({ graph, intent }: PlanReading): boolean {
+function isOnlyPresent({ graph, intent, parts }: PlanReading): boolean {
+  // Each part says so itself.
+  if (parts !== undefined) return false;
   if (intent !== undefined) return intent.frame !== undefined && !coversPast(intent.frame);
   const questions = stepOf(graph, 'scatter')?.questions ?? [];
   const looksBack =
@@ -84,16 +87,33 @@ function isOnlyPresent({ graph, intent }: PlanReading): boolean {
   return !looksBack && (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) === undefined;
 }
 
-async function readRestated(restatement: Restatement, mesh: Pick<Mesh, 'lexicon' | 'now'>, features: readonly Feature[], api: ApiCaller): Promise<Reading> {
-  const type: NameType = { nouns: '', list: (lister) => restatement.sentences(lister) };
-  const sentences = (await loadNames([type], api, mesh.lexicon)).get(type);
-  if (sentences === undefined) return { kind: 'unclear', message: 'this depends on the state of the mesh, which cannot be read now', choices: [] };
-  const [sentence] = sentences;
-  if (sentence === undefined) return { kind: 'unclear', message: restatement.ifNone, choices: [] };
-  if (sentences.length > 1) return { kind: 'unclear', message: 'this can mean several things.', choices: sentences.slice(0, LIMITS.choicesMax) };
-  const reading = await readWithNames(sentence, mesh, features, api, undefined);
-  if (reading.kind !== 'graph') return reading;
-  return reading.intent?.restatement === undefined ? { ...reading, sentence } : { kind: 'unclear', message: restatement.ifNone, choices: [] };
+/** Replaces each clause whose meaning depends on the present state. */
+async function readRestated(
+  reading: PlanReading,
+  typed: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Reading> {
+  const clauses = partsOfPlan(reading).flatMap(({ intent: { restatement, span } = {} }) => (restatement && span ? [{ restatement, span }] : []));
+  if (clauses.length === 0) return reading;
+  const said = (reading.corrections ?? []).reduce((text, [typo, read]) => text.replace(typo, read), reading.sentence ?? typed);
+  const edits = new Map<number, Edit>();
+  for (const { restatement, span } of clauses) {
+    const type: NameType = { nouns: '', list: (lister) => restatement.sentences(lister) };
+    const texts = (await loadNames([type], api, mesh.lexicon)).get(type);
+    if (texts === undefined) return { kind: 'unclear', message: 'this depends on the state of the mesh, which cannot be read now', choices: [] };
+    const [text] = texts;
+    if (text === undefined) return { kind: 'unclear', message: restatement.ifNone, choices: [] };
+    const choices = texts.slice(0, LIMITS.choicesMax).map((one) => applyEdits(said, [{ ...span, text: one }]));
+    if (texts.length > 1) return { kind: 'unclear', message: 'this can mean several things.', choices };
+    edits.set(span.start, { ...span, text: [edits.get(span.start)?.text, text].filter(Boolean).join(', then ') });
+  }
+  const sentence = applyEdits(said, [...edits.values()]);
+  const restated = await readWithNames(sentence, mesh, features, api, undefined);
+  if (restated.kind !== 'graph') return restated;
+  const again = partsOfPlan(restated).find(({ intent }) => intent?.restatement !== undefined)?.intent?.restatement;
+  return again === undefined ? { ...restated, sentence } : { kind: 'unclear', message: again.ifNone, choices: [] };
 }
 
 async function readInAnyWording(
@@ -116,52 +136,61 @@ async function readInAnyWording(
   return reading;
 }
 
-/** Asks only for the names that could change the reading. */
+/** Loads only the names that could change the reading, and puts the names of nodes in place of a node set. */
 async function readWithNames(
   sentence: string,
-  { lexicon, now }: Pick<Mesh, 'lexicon' | 'now'>,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
   features: readonly Feature[],
   api: ApiCaller,
   previous: string | undefined,
 ): Promise<Reading> {
-  const analysis = analyse(sentence, lexicon, now);
-  const { said, own } = analysis;
-  if (said === undefined) return own;
+  const { lexicon, now } = mesh;
   const { frames, intents: unloaded } = await loadVocabularies(features);
-  const mayHaveName = own.kind !== 'graph' || mayHideName(sentence, own.graph);
-  const types = new Set(typesNeeded(said, frames, mayHaveName));
-  if (mayHaveName && own.kind === 'graph') for (const type of nameTypesOf(frames)) if (type.isProgram === true) types.add(type);
-  const earlier = correctionIn(sentence, previous)?.earlier;
-  const before = earlier === undefined ? undefined : analyse(earlier, lexicon, now).said;
-  if (before !== undefined) for (const type of typesNeeded(before, frames, true)) types.add(type);
-  const [needed, intents] = await Promise.all([
-    loadNames([...types], api, lexicon),
-    Promise.all(unloaded.map(async (intent) => (mayHaveName && needsLists(intent, said.utterance, sentence, lexicon) ? withLists(intent, api) : intent))),
-  ]);
-  const read = (names: Names): Reading => readSentence(sentence, lexicon, { frames, intents, names, now, analysis }, previous);
-  const first = read(needed);
-  if (first.kind === 'graph' && first.corrections === undefined) return first;
-  // An unknown word may be a name, which must not be corrected or blamed, or a typo that hides which names are needed.
-  const hidden = hasUnknownWord(sentence, lexicon, { frames, intents, names: needed, now }) ? nameTypesOf(frames) : [];
-  const further = await loadNames(
-    hidden.filter((type) => !types.has(type)),
-    api,
-    lexicon,
+  const intents = await Promise.all(
+    unloaded.map(async (intent) => {
+      const utterance = utteranceOf(sentence, lexicon);
+      return utterance !== undefined && needsLists(intent, utterance, sentence, lexicon) ? withLists(intent, api) : intent;
+    }),
   );
-  const names = new Map([...needed, ...further]);
-  const reading = further.size === 0 ? first : read(names);
-  return reading.kind === 'graph' ? reading : { ...reading, command: nearestCommand(said, frames, names, commandsOf(features)) };
+  const loading = new Loading();
+  let names: Names = new Map();
+  const read = async (types: readonly NameType[]): Promise<Reading> => {
+    const missing = types.filter((type) => !loading.requested.has(type));
+    for (const type of missing) loading.requested.add(type);
+    names = new Map([...names, ...(await loadNames(missing, api, lexicon))]);
+    try {
+      return readSentence(sentence, lexicon, { frames, intents, names, now, loading }, previous);
+    } catch (error) {
+      if (error instanceof NamesNeeded) return read(error.types);
+      throw error;
+    }
+  };
+  let reading = await read(correctionIn(sentence, previous) === undefined ? [] : nameTypesOf(frames));
+  if (reading.kind === 'graph' && reading.corrections === undefined) return reading;
+  // An unknown word may be a name, which must not be corrected or blamed, or a typo that hides which names are needed.
+  const hidden = hasUnknownWord(sentence, lexicon, { frames, intents, names, now }) ? nameTypesOf(frames) : [];
+  if (hidden.some((type) => !loading.requested.has(type))) reading = await read(hidden);
+  if (reading.kind === 'graph') return reading;
+  if (reading.nodeSet !== undefined) {
+    const named = await withNodeNames(sentence, reading.nodeSet, lexicon, api);
+    if (typeof named !== 'string') return named;
+    const plan = await readWithNames(named, mesh, features, api, undefined);
+    return plan.kind === 'graph' ? { ...plan, sentence: plan.sentence ?? named } : plan;
+  }
+  const utterance = utteranceOf(sentence, lexicon);
+  const said = utterance && saidOf(sentence, { start: 0, end: sentence.length }, utterance, lexicon, now);
+  return { ...reading, command: said && nearestCommand(said, frames, names, commandsOf(features)) };
 }
 
-export function loadVocabularies(features: readonly Feature[]): Promise<Vocabularies> {
-  const load = async (): Promise<Vocabularies> => {
+export function loadVocabularies(features: readonly Feature[]): Promise<Declarations> {
+  const load = async (): Promise<Declarations> => {
     const loaded = await Promise.all(
-      features.map(async ({ name, vocabulary, contract }): Promise<Vocabularies> => {
-        const { topic = name, frames = [], intents = [] } = (await vocabulary?.())?.vocabulary ?? {};
+      features.map(async ({ name, vocabulary, contract }): Promise<Declarations> => {
+        const { topic = name, frames = [], intents = [], progress = {} } = (await vocabulary?.())?.vocabulary ?? {};
         const methods = intents.length === 0 ? undefined : (await contract?.())?.contract.api;
         // The method of another feature has no known risk, so it is confirmed.
         return {
-          frames: frames.map((one) => compileFrame(one, topic)),
+          frames: frames.map((one) => compileFrame(one, topic, (progress as Readonly<Record<string, AnyProgress>>)[one.method])),
           intents: intents.map((one) => loadIntent(one, methods?.[one.method]?.risk === 'read')),
         };
       }),
@@ -171,10 +200,6 @@ export function loadVocabularies(features: readonly Feature[]): Promise<Vocabula
   const loading = vocabularies.get(features) ?? load();
   vocabularies.set(features, loading);
   return loading;
-}
-
-export function nameTypesOf(frames: readonly CompiledFrame[]): readonly NameType[] {
-  return [...new Set(frames.flatMap(({ slots }) => slots.map(({ type }) => type).filter(isNameType)))];
 }
 
 /** A list that the caller may not read, or that cannot be read now, is empty. */

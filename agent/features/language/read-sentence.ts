@@ -1,24 +1,20 @@
 /** From a sentence to a plan, a question back, or a refusal (docs/internals/sentences.md). Pure, and the same on every node. */
-import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
-import { planFault } from '#agent/features/plans/type-check.ts';
 import type { Verbs } from '#agent/features/plans/verbs.ts';
 import { applyCorrection, correctionIn } from './correction.ts';
 import { COURTESY_WORDS, POLITE_WORDS, removeCourtesy, type Utterance } from './courtesy.ts';
-import { type Said, saidOf } from './fill-frame.ts';
-import { type CompiledFrame, FILLER_KEYS, type Names, stemOf, wordsOfFrame } from './frame-words.ts';
-import { askForSlot, isSpecific, type Match, matchesOf, planOfMatches, wordingOf } from './frames.ts';
-import { type LoadedIntent, matchIntent } from './intents.ts';
+import { type CompiledFrame, FILLER_KEYS, stemOf, wordsOfFrame } from './frame-words.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
-import { beginsOrder } from './parse-clauses.ts';
+import { beginsOrder } from './machine-stages.ts';
 import { ORDER_WORDS } from './parse-order.ts';
-import { parseSentence, SCHEDULE_WORDS } from './parse-schedule.ts';
+import { parseSentence, SCHEDULE_WORDS } from './parse-sentence.ts';
 import { TIME_WORDS } from './parse-time.ts';
-import { applyEdits, ask, changesSomething, type Edit, ParseError, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import { applyEdits, ask, attempt, changesSomething, type Edit, ParseError, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { type Dictionary, suggest, type Suggestion } from './spelling.ts';
-import { literalsOf } from './template.ts';
+import { labelOf, literalsOf } from './template.ts';
 import { RANGE_WORDS } from './time-range.ts';
 import { NUMBER_WORDS, textOf, tokenize, type Word } from './tokenize.ts';
+import { type Declared, Vocabularies } from './vocabularies.ts';
 
 const frameWords = new WeakMap<readonly CompiledFrame[], { readonly words: ReadonlySet<string>; readonly stems: ReadonlySet<string> }>();
 const dictionaries = new WeakMap<Verbs, ReadonlySet<string>>();
@@ -31,29 +27,20 @@ interface Typo extends Suggestion {
 
 type Parse = (sentence: string) => Reading;
 
-/** What the features add to the words of the machine queries. */
-export interface Declared {
-  readonly frames: readonly CompiledFrame[];
-  readonly intents: readonly LoadedIntent[];
-  readonly names: Names;
-  readonly now: number;
-  /** Saves analysing this sentence again. */
-  readonly analysis?: Analysis;
-}
-
 const NOTHING_DECLARED: Declared = { frames: [], intents: [], names: new Map(), now: 0 };
 
 /** `previous` is the sentence that this one may correct. */
 export function readSentence(sentence: string, lexicon: Lexicon, declared = NOTHING_DECLARED, previous?: string): Reading {
-  const parse: Parse = (text) => readExactly(text, lexicon, declared);
-  const exact = parse(sentence);
+  const parse: Parse = (text) => readExactly(text, lexicon, { ...declared, loading: undefined });
+  const exact = readExactly(sentence, lexicon, declared);
   const correction = correctionIn(sentence, previous);
   const isOwnPlan = exact.kind === 'graph' && (previous === undefined || correction?.earlier !== previous || changesSomething(exact));
   const amended = isOwnPlan || correction === undefined ? undefined : applyCorrection(correction, parse);
   if (amended !== undefined || exact.kind === 'graph') return amended ?? exact;
+  if (exact.nodeSet !== undefined) return exact;
   if (exact.isNotAnOrder === true) return withChoices(exact, sentence, [], parse);
   const { unknown, typos } = spellingOf(sentence, lexicon, declared);
-  return corrected(sentence, typos, parse) ?? withChoices(declared.frames.length === 0 ? exact : blaming(exact, unknown), sentence, typos, parse);
+  return corrected(sentence, typos, parse) ?? withChoices(declared.frames.length === 0 ? exact : blaming(exact, unknown, declared), sentence, typos, parse);
 }
 
 export function hasUnknownWord(sentence: string, lexicon: Lexicon, declared: Declared): boolean {
@@ -61,7 +48,14 @@ export function hasUnknownWord(sentence: string, lexicon: Lexicon, declared: Dec
 }
 
 /** A word that only the features know, such as the name of a service, is not why the sentence failed. */
-function blaming(rejection: Rejection, [word]: readonly Word[]): Rejection {
+function blaming(rejection: Rejection, [word]: readonly Word[], { frames }: Declared): Rejection {
+  const verb = /^"([^"]+)" changes something .*no sentence does that/.exec(rejection.message)?.[1];
+  const examples = new Set(frames.filter(({ verbs }) => verbs.has(verb ?? '')).map(({ frame }) => labelOf(frame.examples[0])));
+  if (verb !== undefined && examples.size > 0) {
+    const shown = [...examples].toSorted((a, b) => Number(b.startsWith(verb)) - Number(a.startsWith(verb)) || a.length - b.length).slice(0, LIMITS.choicesMax);
+    const reason = word === undefined ? 'no order has all of these words' : `"${word.raw}" has no meaning here`;
+    return { ...rejection, message: `"${verb}" changes something, but ${reason}. Orders with this verb include ${shown.map((one) => `"${one}"`).join(', ')}` };
+  }
   if (rejection.kind !== 'unknown' || !rejection.message.endsWith('has no meaning here')) return rejection;
   return { ...rejection, message: word === undefined ? 'no question or order has all of these words' : `"${word.raw}" has no meaning here` };
 }
@@ -127,88 +121,15 @@ function wordsOf(sentence: string, lexicon: Lexicon): readonly Word[] {
   return words.length > 2 * LIMITS.wordsMax ? ask(`a sentence has at most ${String(LIMITS.wordsMax)} words.`) : words;
 }
 
-/** The systemd services and logging programs that a plan names. */
-function programsIn(graph: Graph): readonly string[] {
-  return [
-    ...stepsOf(graph, 'act').flatMap(({ action, words }) => (action === 'restart-service' ? words : [])),
-    ...conditionsOf(graph).flatMap(({ match = {} }) => match['service'] ?? match['program'] ?? []),
-  ];
-}
-
-/** Whether a word of this plan could be the name of something in the mesh instead. */
-export function mayHideName(sentence: string, graph: Graph): boolean {
-  return programsIn(graph).length > 0 || (stepOf(graph, 'act')?.action === 'reboot' && /\b(restart|bounce)\b/i.test(sentence));
-}
-
-/** What is known of a sentence before any frame or name. */
-export interface Analysis {
-  readonly sentence: string;
-  /** Undefined if it cannot be split into words. */
-  readonly said: Said | undefined;
-  /** As a query or an action on machines. */
-  readonly own: Reading;
-}
-
-export function analyse(sentence: string, lexicon: Lexicon, now: number): Analysis {
-  let said: Said | undefined;
-  const own = attempt(sentence, (): PlanReading => {
+export function readExactly(sentence: string, lexicon: Lexicon, declared = NOTHING_DECLARED): Reading {
+  const plan = attempt(() => {
     const utterance = removeCourtesy(wordsOf(sentence, lexicon), lexicon.isName);
     if (DEFINITION.test(textOf(utterance.words))) throw new ParseError('unknown', 'sentences do not explain terms. `robonet help` lists the commands');
-    said = saidOf(sentence, utterance, lexicon, now);
-    return { kind: 'graph', graph: checked(parseSentence(utterance, lexicon), lexicon) };
+    return parseSentence(utterance, new Vocabularies(sentence, lexicon, declared));
   });
-  return { sentence, said, own };
-}
-
-export function readExactly(sentence: string, lexicon: Lexicon, declared = NOTHING_DECLARED): Reading {
-  const { frames, intents, now, analysis } = declared;
-  const { said, own } = analysis?.sentence === sentence ? analysis : analyse(sentence, lexicon, now);
-  if (said === undefined || frames.length + intents.length === 0) return own;
-  return attempt(sentence, () => readDeclared(said, own, declared)) ?? own;
-}
-
-function attempt<Result>(sentence: string, parse: () => Result): Result | Rejection {
-  try {
-    return parse();
-  } catch (error) {
-    if (!(error instanceof ParseError)) throw error;
-    const { kind, message, edits, isNotAnOrder } = error;
-    return { kind, message, isNotAnOrder, choices: edits.map((edit) => applyEdits(sentence, [edit]).trim()) };
-  }
-}
-
-/** Undefined if the reading of the machine queries stands. */
-function readDeclared(said: Said, own: Reading, { frames, intents, names }: Declared): PlanReading | undefined {
-  const { sentence, utterance, lexicon } = said;
-  const matches = matchesOf(said, frames, { names });
-  if (own.kind !== 'graph') {
-    const plan = matchIntent(utterance, sentence, intents, lexicon) ?? planOfMatches(matches, said);
-    if (plan === undefined && own.isNotAnOrder !== true && !(own.kind === 'unclear' && own.choices.length > 0)) askForSlot(said, frames, names);
-    return plan;
-  }
-  const whole = { start: 0, end: sentence.length };
-  const isScheduled = (stepOf(own.graph, 'schedule') ?? stepOf(own.graph, 'wait')) !== undefined;
-  const hasTime = stepOf(own.graph, 'scatter')?.questions.includes('logs') === true || conditionsOf(own.graph).some(({ column }) => column === 'uptime');
-  // "Release nas" does not ask for its release.
-  const isOfSameMood = ({ compiled: { verbs, frame } }: Match): boolean =>
-    verbs.size > 0 === changesSomething(own) || (frame.precedes === true && verbs.has(utterance.words[0]?.text ?? ''));
-  const specific = matches.filter((match) => !isScheduled && isSpecific(match, said, names, hasTime) && isOfSameMood(match));
-  const [first] = specific;
-  const [node] = stepOf(own.graph, 'query')?.on ?? [];
-  if (first !== undefined && node !== undefined && stepOf(own.graph, 'act')?.action === 'reboot')
-    ask(`${node} is a node, and also runs on the mesh.`, whole, `reboot ${node}`, wordingOf(first.compiled, first.fills));
-  const isAboutUnits = stepOf(own.graph, 'scatter')?.questions.includes('services') === true;
-  const plan = planOfMatches(specific, said) ?? (isAboutUnits ? matchIntent(utterance, sentence, intents, lexicon) : undefined);
-  const program = programsIn(own.graph).find((word) => [...names].some(([type, list]) => type.isProgram === true && list.includes(word)));
-  if (plan !== undefined || program === undefined) return plan;
-  return changesSomething(own)
-    ? ask(`${program} runs on the mesh, so a sentence restarts all its replicas, now.`, whole, `restart ${program}`)
-    : ask(`${program} runs on the mesh, not under systemd.`, whole, `status of ${program}`, `logs of ${program}`);
-}
-
-function checked(graph: Graph, lexicon: Lexicon): Graph {
-  const fault = planFault(graph, lexicon.verbs);
-  return fault === undefined ? graph : ask(fault);
+  if (!(plan instanceof ParseError)) return plan;
+  const { kind, message, edits, isNotAnOrder, nodeSet } = plan;
+  return { kind, message, isNotAnOrder, choices: edits.map((edit) => applyEdits(sentence, [edit]).trim()), ...(nodeSet && { nodeSet }) };
 }
 
 function unknownWordsOf(

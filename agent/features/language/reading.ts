@@ -1,6 +1,6 @@
 /** The possible results of parsing a sentence. */
 import { type Graph, graphId, stepOf } from '#agent/features/plans/graph.ts';
-import type { Answer, AnswerContext, AnyFrame, Restatement } from '#agent/platform/vocabulary.ts';
+import type { Answer, AnswerContext, AnyFrame, AnyProgress, Restatement } from '#agent/platform/vocabulary.ts';
 
 export interface PlanReading {
   readonly kind: 'graph';
@@ -13,7 +13,9 @@ export interface PlanReading {
   readonly isAboutPast?: true;
   /** What the id is made of, if the graph depends on the present time. */
   readonly timeless?: Graph;
-  /** Present if a feature's frame or phrase matched. */
+  /** Present if the graph has a call and more: its consecutive parts without the time. Each is one call, or stages on machines. */
+  readonly parts?: readonly PlanReading[];
+  /** Present if the graph is one call. */
   readonly intent?: {
     readonly phrase: string;
     readonly isReadOnly: boolean;
@@ -23,8 +25,12 @@ export interface PlanReading {
     /** `interpret` replaces such a plan, so it is never run. */
     readonly restatement?: Restatement | undefined;
     readonly frame?: AnyFrame;
+    /** The clause that it was read from. */
+    readonly span?: Span;
+    /** Present if the change continues after the call has returned. */
+    readonly progress?: AnyProgress | undefined;
     /** The words of the sentence that fill the frame's slots. */
-    readonly filled?: readonly { readonly slot: string; readonly typed: string }[];
+    readonly filled?: readonly { readonly slot: string; readonly typed: string; readonly start?: number | undefined }[];
     answer(output: unknown, context: AnswerContext): Answer | Promise<Answer>;
   };
 }
@@ -33,8 +39,35 @@ export function planId({ graph, timeless }: PlanReading): string {
   return graphId(timeless ?? graph);
 }
 
-export function changesSomething({ graph, intent }: PlanReading): boolean {
-  return stepOf(graph, 'act') !== undefined || intent?.isReadOnly === false;
+export function changesSomething({ graph, intent, parts = [] }: PlanReading): boolean {
+  return stepOf(graph, 'act') !== undefined || intent?.isReadOnly === false || parts.some(changesSomething);
+}
+
+export function partsOfPlan(reading: PlanReading): readonly PlanReading[] {
+  return reading.parts ?? [reading];
+}
+
+/** Why the plan cannot become a workflow, if so. */
+export function storageFault(reading: PlanReading): string | undefined {
+  const intents = partsOfPlan(reading).map(({ intent }) => intent);
+  const command = intents.find((intent) => intent?.command !== undefined)?.command;
+  if (command !== undefined) return `\`robonet ${command.join(' ')}\` needs a terminal, so it cannot be scheduled or saved.`;
+  // The items of a list do not depend on each other.
+  const unfinished = intents.find((intent) => intent?.progress !== undefined && intent.span?.start !== intents.at(-1)?.span?.start);
+  return unfinished && `"${unfinished.phrase}" continues in the background, so it must be the last step of a sentence that is scheduled or saved.`;
+}
+
+/** One plan that runs these in turn. */
+export function sequenceOf(parts: readonly PlanReading[]): PlanReading {
+  const [only] = parts;
+  if (only !== undefined && parts.length === 1) return only;
+  const timeless = parts.some((part) => part.timeless !== undefined) ? parts.flatMap((part) => part.timeless ?? part.graph) : undefined;
+  return { kind: 'graph', graph: parts.flatMap(({ graph }) => graph), parts, ...(timeless && { timeless }) };
+}
+
+/** Words that select nodes for a call. `steps` finds them, and their names then take the place of the words. */
+export interface NodeSet extends Span {
+  readonly steps: Graph;
 }
 
 export interface Rejection {
@@ -45,6 +78,7 @@ export interface Rejection {
   readonly choices: readonly string[];
   /** A prohibition, or a question about a change. */
   readonly isNotAnOrder?: boolean;
+  readonly nodeSet?: NodeSet | undefined;
   /** The nearest command, without `robonet`. */
   readonly command?: string | undefined;
 }
@@ -66,12 +100,23 @@ export class ParseError extends Error {
   readonly kind: Rejection['kind'];
   readonly edits: readonly Edit[];
   readonly isNotAnOrder: boolean;
+  readonly nodeSet: NodeSet | undefined;
 
-  constructor(kind: Rejection['kind'], message: string, edits: readonly Edit[] = [], isNotAnOrder = false) {
+  constructor(kind: Rejection['kind'], message: string, edits: readonly Edit[] = [], isNotAnOrder = false, nodeSet?: NodeSet) {
     super(message);
     this.kind = kind;
     this.edits = edits;
     this.isNotAnOrder = isNotAnOrder;
+    this.nodeSet = nodeSet;
+  }
+}
+
+export function attempt<Result>(parse: () => Result): Result | ParseError {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof ParseError) return error;
+    throw error;
   }
 }
 

@@ -5,7 +5,7 @@ import { rangeOf } from './time-range.ts';
 
 const SEPARATOR = /(?:[,;.!?]| [-–—]+)(?: so| because)? +| (?:so|because) /g;
 const COMPLAINT =
-  /\b(?:stuck|hung|hangs|hanging|frozen|froze|broken|broke|dead|died|down|slow|sluggish|crashed|crashes|crashing|failed|fails|failing|misbehaving|(?:acting|playing) up|unresponsive|unhealthy|flaky|buggy|weird|strange|stolen|power cut|blackout|gone|missing|noisy|annoying|(?:not|\w+n'?t|stopped|cannot) (?:respond|work|answer|load|open|reach|start|get to|connect)(?:ing)?|by (?:accident|mistake)|accidentally|mistakenly|deleted|overwrote|messed up)\b/gi;
+  /\b(?:stuck|hung|hangs|hanging|frozen|froze|broken|broke|dead|died|down|slow|sluggish|crashed|crashes|crashing|failed|fails|failing|misbehaving|(?:acting|playing) up|unresponsive|unhealthy|flaky|buggy|weird|strange|stolen|power cut|blackout|gone|missing|noisy|annoying|(?:not|\w+n'?t|stopped|cannot) (?:respond|work|answer|load|open|reach|start|get to|connect)(?:ing)?|by (?:accident|mistake)|accidentally|mistakenly|deleted|overwrote|messed up|(?:made|makes) (?:it|things) worse)\b/gi;
 const OPENING = /^(?:(?:hi|hello|hey|oops|sorry|ok|okay|help|ugh|hmm|so|well)\b[ ,.!]*)+/i;
 const PERSONAL =
   /^(?:(?:before|now that) )?(?:it|they|i|we|i'?m|i've|we're|we've|something|things|everything|just (?:got|came)|my \w+ (?:says|said|thinks|told me))\b/i;
@@ -13,7 +13,7 @@ const PERSONAL =
 const NO_REMARK =
   /\?|^(?:is|are|was|were|has|have|do|does|did|can|could|what|why|which|who|how|where|shut|take|turn|bring|scale|show|list|check|and|then)\b|\b(?:if|unless|when|until|only|except|but|not|no|never|without|want|need|like|care|meant?|instead|rather|ignore|skip|other|else|rest|should|will|later|tomorrow|fine)\b|n't/i;
 const GLUE =
-  /^(?:the|my|our|it|it'?s|is|are|was|were|seems?|looks?|feels?|appears?|has|have|had|been|to|be|like|keeps?|again|new|latest|last|version|update|upgrade|deploy|of|i|we|think|a|bit|really|very|so|too|totally|completely|just|still|got|gets|went|after|since|acting|being|all|time|now|properly|anymore|full|old|says|said|son|daughter|wife|husband|partner|kids)$/i;
+  /^(?:the|my|our|it|it'?s|is|are|was|were|seems?|looks?|feels?|appears?|has|have|had|been|to|be|like|keeps?|again|new|latest|last|version|update|upgrade|deploy|of|i|we|think|a|bit|really|very|so|too|totally|completely|just|still|got|gets|went|after|since|acting|being|all|time|now|properly|anymore|full|old|says|said|son|daughter|wife|husband|partner|kids|things|stuff|everything|something|slightly|pretty|quite|kind|sort|kinda|today|right|up|apparently|somehow|suddenly)$/i;
 const PRONOUN = /^(it|its|he|him)(\??)$/i;
 const ASKS_ABOUT_PAST = /\b(?:happened|did|was|were|miss|missed|went)\b/i;
 

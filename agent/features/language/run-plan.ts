@@ -4,7 +4,7 @@ import type { Conclusion } from '#agent/features/plans/conclusion.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
 import { listOf } from '#agent/platform/answers.ts';
-import type { ApiContext } from '#agent/platform/contract.ts';
+import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -14,12 +14,15 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { targetsOf } from './outlook.ts';
 import { problemsFor } from './problems.ts';
 import type { Mesh } from './planner.ts';
-import type { PlanReading } from './reading.ts';
-import { actionTargets, answerFor, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
-import { asSchedule } from './wait.ts';
+import { changesSomething, partsOfPlan, type PlanReading } from './reading.ts';
+import { actionTargets, answerFor, awaitChange, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
+import { asSchedule, isStorable, scheduledWorkflow } from './wait.ts';
 import { sentenceOf, summaryOf } from './wording.ts';
 
 type Result = Omit<SentenceResult, 'id'>;
+
+/** `isLast`: the client's call returns with this result. */
+type Report = (result: Result, isLast?: boolean) => void;
 
 interface Run {
   readonly sentence: string;
@@ -31,25 +34,22 @@ interface Run {
 
 export async function runPlan(run: Run): Promise<Result> {
   const { sentence, reading, platform, context } = run;
-  const { graph, intent } = reading;
+  const { graph } = reading;
   const api = bound(platform.as(context.principal).api, { signal: context.signal });
-  const call = stepOf(graph, 'call');
-  if (call !== undefined && intent !== undefined) {
-    const output = await callByName(api, call, intent, () => context.principal.name);
-    const { text, rows = [] } = await answerFor(intent, output, run.mesh, api, platform.features);
-    return { answer: text, rows, request: intent.isReadOnly ? null : requestIn(output) };
-  }
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined) {
-    const { when } = await api.call('schedule-add', { sentence, steps: asSchedule(graph, platform.clock.now().wall) });
-    return { answer: `Scheduled ${when}.`, rows: [], request: null };
+    const steps = asSchedule(graph, platform.clock.now().wall);
+    if (isStorable(steps)) return { answer: `Scheduled ${(await api.call('schedule-add', { sentence, steps })).when}.`, rows: [], request: null };
+    const { name } = await api.call('workflows.apply', { definition: scheduledWorkflow(sentence, steps) });
+    return { answer: `Scheduled as the workflow ${name}.`, rows: [], request: null };
   }
   const results: Result[] = [];
   const requested = Promise.withResolvers<void>();
-  const hasReturned = (): boolean => results.some(({ request }) => request !== null);
-  const finished = runStages(run, (result) => {
-    if (hasReturned()) platform.log('info', `"${sentence}": ${result.answer}`);
+  let hasReturned = false;
+  const finished = runParts(run, api, (result, isLast = result.request !== null) => {
+    if (hasReturned) platform.log('info', `"${sentence}": ${result.answer}`);
     else results.push(result);
-    if (hasReturned()) requested.resolve();
+    hasReturned ||= isLast;
+    if (hasReturned) requested.resolve();
   });
   await Promise.race([requested.promise, finished]);
   finished.catch((error: unknown) => {
@@ -58,15 +58,49 @@ export async function runPlan(run: Run): Promise<Result> {
   return { answer: results.map(({ answer }) => answer).join(' '), rows: results.flatMap(({ rows }) => rows), request: results.at(-1)?.request ?? null };
 }
 
-function runStages({ sentence, reading, mesh, platform, context }: Run, report: (result: Result) => void): Promise<void> {
+/** `first` ends with the client's call, which the later parts outlast. */
+async function runParts(run: Run, first: ApiCaller, report: Report): Promise<void> {
+  const { platform, context } = run;
+  const later = bound(platform.as(context.principal).api, { signal: platform.signal });
+  const parts = partsOfPlan(run.reading);
+  for (const [at, part] of parts.entries()) {
+    const { graph, intent } = part;
+    const call = stepOf(graph, 'call');
+    if (call === undefined || intent === undefined) {
+      if (!(await runStages({ ...run, reading: part }, report)) && changesSomething(part)) return;
+      continue;
+    }
+    const [api, next, startedAt] = [at === 0 ? first : later, parts[at + 1], platform.clock.now().wall];
+    const output = await callByName(api, call, intent, () => context.principal.name);
+    const { text, rows = [] } = await answerFor(intent, output, run.mesh, api, platform.features);
+    const request = intent.isReadOnly ? null : requestIn(output);
+    // A client signs only a request of the first change.
+    const isOtherChange = next !== undefined && changesSomething(next) && stepOf(next.graph, 'call')?.method !== call.method;
+    const isLast = next !== undefined && (request !== null || intent.progress !== undefined || isOtherChange);
+    report({ answer: isLast ? `${text} The later steps follow when that is done.` : text, rows, request }, isLast);
+    if (next === undefined) return;
+    await approval(request, platform);
+    await awaitChange(intent, { input: call.input, output, startedAt }, later, platform.signal);
+  }
+}
+
+async function approval(request: string | null, platform: Platform): Promise<void> {
+  const view = request === null ? undefined : await platform.approvals.settled(request);
+  if (view !== undefined && view.phase !== 'done') throw new Fault('RN-ACT-003', failureWords(view));
+}
+
+/** False if a stage had no nodes. */
+async function runStages({ sentence, reading, mesh, platform, context }: Run, report: Report): Promise<boolean> {
   const { api } = platform.as(context.principal);
   const { verbs } = mesh.lexicon;
   let conclusion: Conclusion;
-  return executePlan(reading.graph, {
+  let hasNodes = true;
+  await executePlan(reading.graph, {
     query: async (stage) => {
       const missing = noMatch(stage, mesh);
       if (missing !== undefined) {
         report({ answer: missing, rows: [], request: null });
+        hasNodes = false;
         return null;
       }
       conclusion = await conclude(stage, mesh, api);
@@ -94,11 +128,11 @@ function runStages({ sentence, reading, mesh, platform, context }: Run, report: 
         rows: [...omitted.map(({ name, why }) => ({ node: name, note: why })), ...targets.map(({ name, text }) => ({ node: name, note: text }))],
         request,
       });
-      const view = request === null ? undefined : await platform.approvals.settled(request);
-      if (view !== undefined && view.phase !== 'done') throw new Fault('RN-ACT-003', failureWords(view));
+      await approval(request, platform);
       return true;
     },
   });
+  return hasNodes;
 }
 
 function noMatch(stage: Graph, { status }: Mesh): string | undefined {

@@ -164,3 +164,45 @@ it('answers about failures from the records of other features, and not for a tim
   await expect.poll(async () => (await run('did anything fail')).answer, { timeout: 30_000, interval: 500 }).toContain('The workflow nightly failed 1 time.');
   expect((await run('was shed up 3 days ago')).answer).toMatch(/^It is unknown/);
 });
+
+it('runs a later step only after a workflow has succeeded, and reports the failure of a scheduled one', async () => {
+  const { client, robonet } = attic();
+  await client.call('workflows.apply', { definition: { name: 'tidy', steps: { read: { call: 'kv.list' } } } });
+  const silences = async () => (await client.call('alerts.list', {})).silences.map(({ node }) => node).sort();
+  expect(await robonet(['do', '--yes', 'run the nightly workflow, then silence the alerts on shed'])).toMatchObject({
+    err: expect.stringContaining('later steps'),
+  });
+  expect(await silences()).toEqual([]);
+  const sentence = 'run the tidy workflow, then silence the alerts on attic and shed';
+  expect((await run(sentence, await idOf(sentence))).answer).toBe('tidy has started. The later steps follow when that is done.');
+  await expect.poll(silences, { timeout: 30_000 }).toEqual(['attic', 'shed']);
+
+  await client.call('workflows.apply', { definition: { name: 'sweep', steps: { read: { call: 'kv.get', with: { key: 'missing' } } } } });
+  const [, name] = /^Saved as the workflow (\S+), next at .* 02:00/.exec((await robonet(['do', '--yes', 'run the sweep workflow every night at 2'])).out)!;
+  const { id } = await client.call('workflows.run', { workflow: name! });
+  const [ended] = await Array.fromAsync(client.stream('workflows.watch', { run: id, endOnly: true }));
+  expect(ended).toMatchObject({ state: 'failed', steps: [{ state: 'succeeded' }, { note: expect.stringContaining('of sweep failed') }] });
+});
+
+it('runs the steps of a sentence in a terminal, each once the one before it is done', async () => {
+  const { client, robonet } = attic();
+  const sentence = 'set the log level to debug on attic and shed, then scale web to 0, then show the memory of shed';
+  expect((await robonet(['do', sentence])).code).toBe(77);
+  expect((await robonet(['do', '--dry-run', sentence])).out).toMatch(/config change[^]*services scale/);
+  expect(await client.call('config.history', {})).toEqual([]);
+  expect(await robonet(['do', sentence, '--confirm', await idOf(sentence)])).toMatchObject({ code: 0, out: expect.stringMatching(/0 replicas[^]*shed has/) });
+  expect(await client.call('config.history', {})).toMatchObject([{ state: 'applied' }, { state: 'applied' }]);
+  expect(await plan('silence the alerts on all nodes with less than 101 % memory usage except attic')).toMatchObject({
+    sentence: 'silence the alerts on shed',
+  });
+  expect(await robonet(['do', '--plan', 'every night drain shed'])).toMatchObject({ code: 77, err: expect.stringContaining('cannot be scheduled') });
+});
+
+it('a scheduled change that needs approval succeeds only once it is made', async () => {
+  const { client, robonet } = attic();
+  expect((await robonet('service run cam --replicas 0 --user root --yes -- record'.split(' '))).code).toBe(0);
+  const [, name] = /^Saved as the workflow (\S+),/.exec((await robonet(['do', '--yes', 'every night restart cam'])).out)!;
+  const { id } = await client.call('workflows.run', { workflow: name! });
+  const [{ state }] = await Array.fromAsync(client.stream('workflows.watch', { run: id, endOnly: true }));
+  expect([state, (await client.call('services.list', { name: 'cam' }))[0].spec.generation]).toEqual(['succeeded', expect.any(Number)]);
+});

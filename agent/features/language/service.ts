@@ -8,12 +8,13 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';
 import { loadNames } from './live-names.ts';
 import { outlookOf, targetsOf } from './outlook.ts';
-import { faultOf, interpret, loadMesh, loadVocabularies, type Mesh, messageOf, nameTypesOf, withLists } from './planner.ts';
-import { changesSomething, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import { faultOf, interpret, loadMesh, loadVocabularies, type Mesh, messageOf, withLists } from './planner.ts';
+import { changesSomething, partsOfPlan, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
 import { runPlan } from './run-plan.ts';
 import { speechGrammar } from './speech-grammar.ts';
 import { bound } from './stage.ts';
-import { sentenceOf, summaryOf } from './wording.ts';
+import { nameTypesOf } from './vocabularies.ts';
+import { summaryOf, summaryOfParts } from './wording.ts';
 
 export function start(platform: Platform): Service<'language'> {
   const apiOf = ({ principal, signal }: ApiContext): ApiCaller => bound(platform.as(principal).api, { signal });
@@ -21,7 +22,7 @@ export function start(platform: Platform): Service<'language'> {
     const mesh = await loadMesh(apiOf(context), platform.clock.now().wall);
     const reading = await interpret(sentence, mesh, platform.features, apiOf(context), previous);
     const errand = reading.kind === 'graph' ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined) : undefined;
-    const command = reading.kind === 'graph' ? reading.intent?.command : undefined;
+    const command = reading.kind === 'graph' ? partsOfPlan(reading).find(({ intent }) => intent?.command !== undefined)?.intent?.command : undefined;
     if (errand === undefined && command === undefined) return { mesh, reading };
     const message = `${errand?.action ?? 'this'} needs a terminal: use \`robonet ${command?.join(' ') ?? 'do'}\``;
     return { mesh, reading: { kind: 'refused', message, choices: [] } };
@@ -55,7 +56,7 @@ export function start(platform: Platform): Service<'language'> {
 }
 
 function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
-  const { graph, intent } = reading;
+  const { graph } = reading;
   const namesOf = (stage: Graph): readonly string[] => {
     try {
       return targetsOf(stage, status).map(({ name }) => name);
@@ -65,15 +66,16 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
     }
   };
   const names = stagesOf(graph).map(namesOf);
+  const phrases = partsOfPlan(reading).map((part) => part.intent?.phrase ?? summaryOf(part.graph, stagesOf(part.graph).map(namesOf), lexicon.verbs));
   const { targets, risk } = outlookOf(graph, names, lexicon.verbs);
   return {
     kind: 'plan',
     id: planId(reading),
     steps: graph,
     ...(reading.sentence !== undefined && { sentence: reading.sentence }),
-    summary: intent === undefined ? summaryOf(graph, names, lexicon.verbs) : sentenceOf(intent.phrase),
+    summary: stepOf(graph, 'call') === undefined ? phrases.join() : summaryOfParts(graph, phrases),
     targets,
-    risk: intent?.isReadOnly === false ? 'change' : risk,
+    risk: risk === 'none' && stepOf(graph, 'call') !== undefined && changesSomething(reading) ? 'change' : risk,
     needsConfirmation: changesSomething(reading) || (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined,
   };
 }

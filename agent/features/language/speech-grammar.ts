@@ -6,54 +6,10 @@ import { type CompiledFrame, type CompiledSlot, FUNCTION_WORDS, isNameType, type
 import { spokenForm } from './intents.ts';
 import { type Lexicon, partsOf } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
-import type { Declared } from './read-sentence.ts';
-import { parseTemplate, type Template } from './template.ts';
+import { SPOKEN_ORDERS, SPOKEN_QUESTIONS } from './machine-vocabulary.ts';
+import type { Declared } from './vocabularies.ts';
+import { labelOf, parseTemplate, type Template } from './template.ts';
 import { NUMBER_WORDS } from './tokenize.ts';
-
-const QUESTIONS = [
-  '[mesh] status',
-  '(is everything|is everyone|are all [the] (nodes|machines)|is the mesh) (okay|all right|fine|healthy|working)',
-  '[is] [there] (anything|something) (broken|wrong)',
-  '[are there|do we have] any (problems|issues|errors|warnings) [on [the] {node}]',
-  'how are things [going]',
-  '(check|how are|how full are) the disks',
-  '(who is|are all the (nodes|machines)) (online|up)',
-  '(give me|run) a (status report|health check)',
-  'how (is (everything|the mesh)|are the (nodes|machines)) [doing]',
-  '(how is [the] {node} doing|is [the] {node} (up|down|alive|all right|healthy))',
-  '(is (anything|any node|anyone)|are any nodes|who is|which (machines|ones) are) (offline|down|hot|busy)',
-  '[what is the|tell me the|give me the] {topic} (of|on|for) the {node}',
-  'how (hot|warm|full|busy) (is the {node}|are the (nodes|machines))',
-  'how much (memory|ram|space|disk space) (does [the] {node} have [left|free]|is (free|left|used) on [the] {node})',
-  '(is [the] {node}|is anything|are we) running (out of|low on) (space|disk space|memory)',
-  'what is (running|using the memory) on [the] {node}',
-  'which (machine|one) is the {superlative}',
-  '(which node|which machine|who) has the (most|least) free (memory|space)',
-  '(are there any updates|(does anything|do any nodes) need updating)',
-  '(what is wrong|any problems) [with {node}]',
-  '(how is|check) [the] {node}',
-  '[show [me] [the]|what is the|check [the]] {topic} [(of|on) ({node}|all nodes)]',
-  '{node} ({topic}|okay|{state})',
-  '[show] {topic} {node}',
-  'how (hot|full|busy) is {node}',
-  'how much (memory|disk space) is (free|left) [on [the] {node}]',
-  'how long has [the] {node} been (up|running)',
-  'is [the] {node} ({state}|okay|online)',
-  '(which|how many) nodes are [not] {state}',
-  '(which|how many) nodes are (online|offline)',
-  '(which node is the {superlative}|[show] [the] {superlative} node)',
-  'which nodes are hotter than {tens} degrees',
-  'which disks are more than {tens} percent full',
-  '(which services [have] failed|failed services|any updates|pending updates) [on {node}]',
-  'is {service} running [on {node}]',
-  '[run a] security scan [on ({node}|all nodes)] [and report anomalies]',
-];
-const ORDERS = [
-  '(reboot|restart|shut down|turn off|power off) ([the] {node}|all nodes [except {node}])',
-  'restart {service} on ([the] {node}|all nodes)',
-  '(update [the packages on]|install [the] updates on) ([the] {node}|all nodes)',
-  '{node} reboot',
-];
 
 const TENS = NUMBER_WORDS.slice(20, 28);
 
@@ -93,8 +49,8 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
   return {
     menu: [...new Map(spoken.flatMap(({ item }) => (item === undefined ? [] : [[item.label, item] as const]))).values()],
     templates: [
-      ...QUESTIONS.map((template) => ({ template, changes: false })),
-      ...ORDERS.map((template) => ({ template, changes: true })),
+      ...SPOKEN_QUESTIONS.map((template) => ({ template, changes: false })),
+      ...SPOKEN_ORDERS.map((template) => ({ template, changes: true })),
       ...spoken.flatMap(({ templates }) => templates),
       ...declared,
     ],
@@ -134,14 +90,9 @@ function spokenFrame(
     return parts.includes(undefined) ? undefined : parts.filter(Boolean).join(' ');
   };
   const plain = write(parseTemplate(frame.examples[0]), true);
-  const label = frame.examples[0]
-    .replaceAll(/ ?\[[^\]]*\] ?/g, ' ')
-    .replaceAll(/\(([^|)]*)[^)]*\)/g, '$1')
-    .replaceAll(/\{\w+\}/g, '…')
-    .trim();
   return {
     templates: frame.examples.flatMap((example) => write(parseTemplate(example), false) ?? []).map((template) => ({ template, changes: verbs.size > 0 })),
-    item: plain === undefined ? undefined : { topic, label, template: plain },
+    item: plain === undefined ? undefined : { topic, label: labelOf(frame.examples[0]), template: plain },
   };
 }
 

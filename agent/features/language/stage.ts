@@ -1,4 +1,5 @@
 /** The part of running one stage that the command and the agent share: query the nodes, then decide which of them an action goes to. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Conclusion, concludeFrom } from '#agent/features/plans/conclusion.ts';
 import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/features/plans/graph.ts';
 import { selectNodes, selectorOf } from '#agent/features/plans/select.ts';
@@ -8,7 +9,7 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { type Answer, ASKER, type Period } from '#agent/platform/vocabulary.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { readFailures } from './failures.ts';
 import type { Lexicon } from './lexicon.ts';
@@ -56,6 +57,24 @@ async function collect(api: ApiCaller<ClientOptions>, method: string, input: unk
     if (!isReadOnly) items[0] = item;
     else if (items.push(item) > LIMITS.streamItemsMax) break;
   return items;
+}
+
+/** Resolves when the change that a call has begun is done, and throws if it fails. */
+export async function awaitChange(
+  { phrase, progress }: Intent,
+  { input, output, startedAt }: { readonly input: unknown; readonly output: unknown; readonly startedAt: number },
+  api: ApiCaller,
+  signal: AbortSignal,
+): Promise<void> {
+  const stopped = (why: string): Fault =>
+    new Fault('RN-ACT-003', `"${phrase}": ${why}`, { effect: 'The later steps of the sentence did not run.', next: 'Run `robonet status`.' });
+  for (let waitedMs = 0; progress !== undefined; waitedMs += LIMITS.stepPollMs) {
+    const state = await progress(output, input, { api, startedAt });
+    if (state === 'done') return;
+    if (state !== 'running') throw stopped(state.failure);
+    if (waitedMs > LIMITS.stepMsMax) throw stopped('it has not finished in time');
+    await sleep(LIMITS.stepPollMs, undefined, { signal });
+  }
 }
 
 export async function answerFor(

@@ -65,3 +65,12 @@ export function firstWordsOf([part, ...rest]: Template): readonly string[] {
   if (part === undefined || 'slot' in part) return [];
   return 'word' in part ? [part.word] : part.choices.flatMap((choice) => firstWordsOf([...choice, ...rest]));
 }
+
+/** The shortest wording, with "…" for each slot. */
+export function labelOf(source: string): string {
+  return source
+    .replaceAll(/ ?\[[^\]]*\] ?/g, ' ')
+    .replaceAll(/\(([^|)]*)[^)]*\)/g, '$1')
+    .replaceAll(/\{\w+\}/g, '…')
+    .trim();
+}

@@ -7,11 +7,12 @@ import { namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { corpusLexicon, meaningOf } from '#test/kit/sentences.ts';
 import { Lexicon } from './lexicon.ts';
 import { loadNames } from './live-names.ts';
-import { loadVocabularies, nameTypesOf } from './planner.ts';
+import { loadVocabularies } from './planner.ts';
 import { readExactly } from './read-sentence.ts';
 import { changesSomething } from './reading.ts';
 import { speechGrammar } from './speech-grammar.ts';
 import { parseTemplate, type Template } from './template.ts';
+import { nameTypesOf } from './vocabularies.ts';
 
 describe('an installed query (K-32)', () => {
   const fan: Question = {

@@ -94,9 +94,15 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
         : `the ${rank.count === 1 ? 'one' : String(rank.count)} with the ${rank.order === 'top' ? 'highest' : 'lowest'} ${measureWords(rank)} among `;
     return `${acts.join(' and then ')} ${ranked}${nodes}${filter === undefined ? '' : `, ${names.length === 1 ? 'if it' : 'each only if it'} ${filter}`}`;
   });
+  return summaryOfParts(graph, stages);
+}
+
+/** The plan's time, then these phrases or summaries in turn. */
+export function summaryOfParts(graph: Graph, parts: readonly string[]): string {
   const [schedule, wait] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait')];
   const when = schedule === undefined ? (wait === undefined ? '' : `${waitWords(wait)}, `) : `${timingWords(schedule.timing)}, `;
-  return sentenceOf(`${when}${stages.join('; then ')}${stepOf(graph, 'tell') === undefined ? '' : ', and notify you'}`);
+  const steps = parts.map((part) => (/^[A-Z].*\.$/.test(part) ? part.charAt(0).toLowerCase() + part.slice(1, -1) : part));
+  return sentenceOf(`${when}${steps.join('; then ')}${stepOf(graph, 'tell') === undefined ? '' : ', and notify you'}`);
 }
 
 export function sentenceOf(text: string): string {

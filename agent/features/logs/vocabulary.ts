@@ -133,7 +133,7 @@ export const vocabulary: Vocabulary = {
         lose any machines`,
       ],
       also: `${LATEST_WORDS}, why, long, often, network, offline, online, up, pi, point, keep, history, wifi, much, briefly, while, at some point, again,
-        many times, duration, start, end, pis, electricity`,
+        lot, frequently, many times, duration, start, end, pis, electricity`,
       slots: { nodes, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: answerAbout('outages'),

@@ -73,7 +73,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'remove, forget, kick, evict, drop, take, delete, retire, decommission, throw, boot',
       nouns: ['from mesh, from cluster, out of mesh, out of cluster'],
       also: 'node, permanently, for good, old, dead, broken, completely, entirely',
-      slots: { node: { type: 'node', isRequired: true } },
+      slots: { node: { type: 'node', isRequired: true, isSingle: true } },
       command: ({ node }) => ['node', 'forget', node],
     }),
   ],

@@ -22,7 +22,7 @@ const ALSO = `${CHART}, history, use, usage, used, using, high, low, average, me
   free, left, available, utilization, utilisation, consumption, consumed, typical, climb, rise, rising, increase, grew, growth, creep, up, down, out, develop, evolve, vary, fast, been like,
   getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok, ever, record, much, lot, jump, drop, fall,
         shrink, gone up, gone down, gotten, behave, like, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
-        run out, running out, nearly, almost, hard, work`;
+        run out, running out, nearly, almost, hard, work, handle, move, push, transfer, send, receive, serve, usually, typically`;
 /** "Prometheus" alone may be a service. */
 const ENDPOINT = 'prometheus endpoint, prometheus exporter, prometheus export, prometheus metrics, metrics endpoint, scrape endpoint';
 const lastHour = { type: 'range', fallback: 'in the last hour' } as const;

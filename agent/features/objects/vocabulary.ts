@@ -206,6 +206,16 @@ export const vocabulary: Vocabulary = {
       answer: listAnswer,
     }),
     frame({
+      method: 'objects.list',
+      commands: ['store ls'],
+      examples: ['what is the largest file in {folder}'],
+      nouns: ['file, object, document', 'biggest, largest'],
+      also: `${STORE}, under, inside`,
+      slots: { folder: { type: FOLDER, isRequired: true } },
+      input: listInput,
+      answer: listAnswer,
+    }),
+    frame({
       method: 'objects.status',
       commands: ['store status'],
       examples: ['status of the store', 'how full is the store', 'how much space is left in the store'],
@@ -227,12 +237,12 @@ export const vocabulary: Vocabulary = {
       examples: ['is my data safe', 'are [all] my files (safe|replicated|okay)'],
       nouns: [
         `safe, replicated, replication, under-replicated, underreplicated, redundant, redundancy, protected, intact, at risk, degraded, enough copies, copies, lose, lost, corrupt,
-          corrupted, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
+          corrupted, corruption, bit rot, bitrot, damaged, rebuild, rebuilding, repairing, being repaired, repair progress, rebalancing, enough replicas, secure enough, duplicated, twice, survive, in danger, spare copies, redundantly, safely stored,
         fully replicated, at least 2 copies, 2 copies, 3 copies`,
       ],
       coversNegation: true,
       also: `${STORE}, ${ABOUT_STATE}, ${DATA}, storage, enough, missing, kept, only, single, fewer than, too few, finished, done, all, saved, stored, place, more than one, second,
-        extra, keep, was, were, risk, danger, properly`,
+        extra, keep, if disk died, if disk dies, if disk fails, if node died, if node dies, if node fails, was, were, risk, danger, properly`,
       input: () => ({}),
       answer: statusAnswer,
     }),
@@ -297,7 +307,7 @@ export const vocabulary: Vocabulary = {
       examples: ['versions of the file {name}'],
       nouns: [
         `version, revision, history, changed, modified, updated, edited, overwritten, uploaded, written, deleted, how big, how large, size, older copies, old copies, how old,
-        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote, happened to`,
+        earlier copies, previous copies, changes, last saved, who saved, who stored, who put, who removed, who overwrote, who wrote, happened to, touched`,
       ],
       also: `${STORE}, ${LATEST_WORDS}, old, older, earlier, previous, past, prior, available, kept, saved, was, were, who, stored, go back, made, change log`,
       slots: { name },
@@ -341,7 +351,7 @@ export const vocabulary: Vocabulary = {
       examples: ['how long are old versions kept'],
       nouns: ['retention, how long', 'retention, version, deleted'],
       slots: { folder: { type: FOLDER } },
-      also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting, will, before, gone, trash, recoverable, days, history`,
+      also: `${STORE}, old, file, object, kept, keep, retained, stay, around, policy, period, time, setting, will, before, gone, stick around, hang around, last, remain, trash, recoverable, days, history`,
       input: () => ({}),
       answer: ({ keepMs, folders }) => ({
         text: `Replaced and deleted versions are kept for ${formatDuration(keepMs)}${folders.length === 0 ? '' : `, except in ${listOf(folders.map((one) => `${one.folder} (${formatDuration(one.keepMs)})`))}`}.`,
@@ -390,6 +400,19 @@ export const vocabulary: Vocabulary = {
       restate: ({ folder }) => ({
         sentences: () => Promise.resolve([]),
         ifNone: `a sentence deletes only single files; \`robonet store rm -r ${folder}\` deletes a stored folder`,
+      }),
+    }),
+    restatedFrame({
+      method: 'objects.free',
+      commands: ['store prune'],
+      examples: ['free the old versions [of {name}] [in {folder}]'],
+      verbs: `${REMOVE}, prune, purge, free, free up, clean up, clean out, clear, clear out`,
+      nouns: ['version, revision', 'old, older, previous, earlier, past, replaced, deleted'],
+      also: `${STORE}, ${DATA}, all, from`,
+      slots: { name: { type: FILE }, folder: { type: FOLDER } },
+      restate: ({ name, folder }) => ({
+        sentences: () => Promise.resolve([]),
+        ifNone: `this cannot be undone, so it has no sentence. \`${['robonet store prune --old-versions', name ?? folder ?? []].flat().join(' ')}\` frees the old versions and keeps the current files`,
       }),
     }),
     frame({

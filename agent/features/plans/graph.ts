@@ -97,9 +97,9 @@ export function stepsOf<Kind extends Step['kind']>(graph: Graph, kind: Kind): re
   return graph.filter((step): step is Extract<Step, { readonly kind: Kind }> => step.kind === kind);
 }
 
-/** The parts of a plan that run one after the other. Each begins with its own `query`; the first keeps what precedes that. */
+/** The parts of a plan that run one after the other. Each is a `call` or begins with its own `query`; the first keeps what precedes that. */
 export function stagesOf(graph: Graph): readonly Graph[] {
-  const starts = [0, ...graph.flatMap(({ kind }, at) => (kind === 'query' ? [at] : [])).slice(1)];
+  const starts = [0, ...graph.flatMap(({ kind }, at) => (kind === 'query' || kind === 'call' ? [at] : [])).slice(1)];
   return starts.map((start, at) => graph.slice(start, starts[at + 1]));
 }
 

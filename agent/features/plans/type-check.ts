@@ -34,7 +34,6 @@ export function assumingInstalled(graph: Graph): Verbs {
 
 /** A schedule is confirmed and reported as one query or action. */
 function scheduleFault(graph: Graph): string | undefined {
-  if (stepOf(graph, 'call') !== undefined) return 'this sentence cannot be scheduled; save it without its time using --save, and add a trigger';
   const isSingle = stagesOf(graph).length === 1 && stepsOf(graph, 'act').length <= 1;
   return isSingle ? undefined : 'a schedule takes one step; save the sentence without its time using --save, and add a trigger';
 }

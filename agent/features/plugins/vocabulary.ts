@@ -59,7 +59,7 @@ export const vocabulary: Vocabulary = {
       examples: ['status of the plugin {name} [on {node}]'],
       nouns: ['running, installed, enabled, crashed, working, status, version, suspended'],
       coversNegation: true,
-      also: 'why, properly',
+      also: ABOUT_STATE,
       slots: { name, node: { type: 'node' } },
       input: ({ name }) => ({ name }),
       answer: overview,
@@ -69,7 +69,7 @@ export const vocabulary: Vocabulary = {
       commands: ['plugin show'],
       examples: ['permissions of the plugin {name}'],
       nouns: [
-        'permission, rights, privileges, access, allowed, allowed to do, sandbox, tier, who signed, signer, signed, author, who wrote, rating, risky, trustworthy',
+        'permission, rights, privileges, access, allowed, allowed to do, sandbox, tier, who signed, signer, signed, author, who wrote, who made, who built, safe, rating, risky, trustworthy',
       ],
       also: 'granted, run, use, ask, require, network, file, who, level, special, extra',
       slots: { name },
@@ -135,7 +135,7 @@ export const vocabulary: Vocabulary = {
       method: 'plugins.authors',
       commands: ['plugin authors'],
       examples: ['list the plugin authors'],
-      nouns: [PLUGIN.nouns, 'author, publisher, signer, sign, signing key'],
+      nouns: [PLUGIN.nouns, 'author, publisher, signer, sign, signing key, we trust, i trust'],
       also: 'trust, allowed, known, revoked',
       input: () => ({}),
       answer: (authors) => ({

@@ -64,7 +64,7 @@ export const vocabulary: Vocabulary = {
       examples: ['(list|show [me]) [the] [worker] pools', 'how are the pools doing', 'how many jobs are (waiting|queued|left)'],
       nouns: ['pool, queue, queued, worker, job, backlog'],
       coversNegation: true,
-      also: `${JOBS}, ${ABOUT_STATE}, set up, defined`,
+      also: `${JOBS}, ${ABOUT_STATE}, set up, defined, backed up, piling up, building up`,
       input: () => ({}),
       answer: statusOf,
     }),

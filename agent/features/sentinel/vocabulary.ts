@@ -43,8 +43,10 @@ export const vocabulary: Vocabulary = {
       method: 'sentinel.status',
       commands: ['sentinel status'],
       examples: ['sentinel status', '(who is|is anything|is anyone|which nodes are|are any nodes) (quarantined|in quarantine|misbehaving)'],
-      nouns: [`${SUSPICION}, break in, broken in, broken into, breaking in, attacker, untrustworthy, locked out, safe`],
-      also: `${ALSO}, enforcing, observing, was, were, us, network, anyone else, tried, trying, attempt, safe from, caught, possible, potential, flag, warning, held, list, ever`,
+      nouns: [
+        `${SUSPICION}, break in, broken in, broken into, breaking in, attacker, untrustworthy, locked out, safe, anything suspicious going on, something suspicious going on`,
+      ],
+      also: `${ALSO}, enforcing, observing, watching, monitoring, was, were, us, network, anyone else, tried, trying, attempt, safe from, caught, possible, potential, flag, warning, held, list, ever`,
       input: () => ({}),
       answer: overview,
     }),

@@ -16,6 +16,7 @@ import {
   LOG_WORDS,
   type NameType,
   optionWords,
+  type Progress,
   type Restatement,
   restatedFrame,
   STATE_WORDS,
@@ -23,7 +24,7 @@ import {
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { HistoryEntry, ServiceView } from './contract.ts';
+import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { stateWord, stoppedServices } from './state-words.ts';
 
@@ -35,6 +36,8 @@ const SERVICE: NameType = {
   isProgram: true,
 };
 const name = { type: SERVICE, isRequired: true } as const;
+/** Two services cannot share an address. */
+const oneName = { ...name, isSingle: true } as const;
 const STOPPED: NameType = { ...SERVICE, list: stoppedServices };
 /** A service with volumes moves with them. */
 const STATELESS: NameType = {
@@ -88,8 +91,18 @@ async function overviewWithStopped(all: readonly ServiceView[], slots: { readonl
   return { text: names.length === 0 ? text : `${text} ${listing('stopped service', names)}`, ...table };
 }
 
+/** Newest first. A restart is stored as an update of the generation. */
+function changesOf(all: readonly HistoryEntry[], range: TimeRange | undefined): readonly { at: number | null; action: string; author: string | null }[] {
+  const isRestart = ({ action, spec }: HistoryEntry, before: HistoryEntry | undefined): boolean =>
+    action === 'updated' && before !== undefined && (spec?.generation ?? 0) > (before.spec?.generation ?? 0);
+  return all
+    .map((entry, index) => ({ ...entry, action: isRestart(entry, all[index - 1]) ? 'restarted' : entry.action }))
+    .filter(({ at }) => at === null || isWithin(at, range))
+    .toReversed();
+}
+
 function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly name: string; readonly range: TimeRange | undefined }): Answer {
-  const entries = all.filter(({ at }) => at === null || isWithin(at, range)).toReversed();
+  const entries = changesOf(all, range);
   const rows = entries.map(({ at, action, author }) => ({ time: at === null ? 'unknown' : momentWords(at), action, by: author ?? 'unknown' }));
   const [last] = rows;
   const others = [...Map.groupBy(rows, ({ action }) => action).values()].slice(1).flatMap((group) => group.slice(0, 1));
@@ -127,6 +140,16 @@ async function problemsOf(
   );
 }
 
+async function restartsOf(all: readonly HistoryEntry[], asked: { readonly name: string; readonly range: TimeRange }, context: AnswerContext): Promise<Answer> {
+  const { name, range } = asked;
+  const restarts = changesOf(all, range)
+    .filter(({ action }) => /^(restarted|updated|restored|undone)$/.test(action))
+    .map(({ action, author, at }) => `${action} by ${author ?? 'unknown'} (${at === null ? 'at an unknown time' : momentWords(at)})`);
+  const lead = restarts.length === 0 ? `Nobody restarted or updated ${name} ${range.text}.` : `${name} was ${listOf(restarts, 3)}.`;
+  const dropped = all.length > 0 && all[0]?.action !== 'created' ? droppedBefore('Changes', all[0]?.at ?? -Infinity, range) : [];
+  return withLead(await problemsOf(undefined, asked, context), lead, ...dropped);
+}
+
 const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
 
 /** Never to zero: that takes the service down, and must be said. */
@@ -151,6 +174,17 @@ const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, {
 });
 const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({ text: `${name} returns to its last healthy version.` });
 
+async function rollout({ version }: Applied, { name }: { readonly name: string }, { api }: Pick<AnswerContext, 'api'>): Promise<Progress> {
+  const [service] = await api.call('services.list', { name });
+  if (service?.version !== version) return { failure: `another command changed ${name}` };
+  // A replica of the earlier version may be failing; that is often why it is replaced.
+  const isFailing = service.replicas.some((replica) => replica.state === 'failing' && replica.version === version);
+  const isSettled = service.replicas.every((replica) => replica.state === 'unreachable' || (replica.state === 'healthy' && replica.version === version));
+  if (isFailing || service.stalled != null || (service.state === 'degraded' && isSettled && service.unplaced !== null))
+    return { failure: stateOf(service).slice(0, -1) };
+  return service.state === 'healthy' ? 'done' : 'running';
+}
+
 export const vocabulary: Vocabulary = {
   topic: 'services',
   frames: [
@@ -160,7 +194,7 @@ export const vocabulary: Vocabulary = {
       examples: ['(list|show [me]) [the|all|my] mesh services', '(what|which) mesh services are running', 'what is deployed'],
       nouns: [
         `mesh service, replica, deployment, deployed, deployed service, workload, hosting, rollout, running on cluster, running on mesh, running in cluster, crash looping,
-        mesh run, cluster run, we host, i host, self-host`,
+        not running that should, mesh run, cluster run, we host, i host, self-host`,
       ],
       coversNegation: true,
       also: `${ABOUT_STATE}, service, missing`,
@@ -209,11 +243,13 @@ export const vocabulary: Vocabulary = {
       coversNegation: true,
       also: `${ABOUT_STATE}, when`,
       coversPast: true,
-      slots: { name: { type: STOPPED, isRequired: true } },
+      slots: { name: { type: STOPPED, isRequired: true }, range: { type: 'range' } },
       input: ({ name }) => ({ name }),
-      answer: (all, { name }) => {
+      answer: async (all, { name, range }, context) => {
         const { text, ...table } = historyOf(all, { name, range: undefined });
-        return { text: `${name} is not running. ${text} \`robonet service restore ${name}\` brings it back.`, ...table };
+        const period = range ?? context.past;
+        const past = period === undefined ? '' : (await problemsOf(undefined, { name, range: period }, context)).text;
+        return withLead({ text: `${name} is not running. ${text} \`robonet service restore ${name}\` brings it back.`, ...table }, past);
       },
     }),
     frame({
@@ -239,7 +275,7 @@ export const vocabulary: Vocabulary = {
       nouns: [
         `${STATE_WORDS}, ${REPLICAS}, where, how, which node, which machine, which pi, which box, which host, what node, what machine, what pi, what box, host, restarted, stopped,
           started, live, about, show, there, placed, deployed, port, version, serving, answering, look, behaving, update on, update go through, update work, update succeed, update finish, finished, done, came back, come back, not load,
-        not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, slow, sluggish, flaky`,
+        not loading, not open, not opening, not start, not come up, not connect, not reach, run, healthcheck, on which, lives, accepting connections, taking requests, serving requests, slow, sluggish, flaky`,
       ],
       coversNegation: true,
       also: `${ABOUT_STATE}, times, often, pi, listening, came, come, back, out, sitting, located, scheduled, use, using, spread, go, went, image, rolling out, rollout, loop, looping, accepting connections, taking requests, serving requests, many restarts,
@@ -281,7 +317,7 @@ export const vocabulary: Vocabulary = {
       method: 'logs.timeline',
       commands: ['timeline'],
       examples: ['did {name} fail {range}'],
-      nouns: ['crash, fail, die, died, down, restarted, outage, problem, issue, trouble, stable, was, did, ok, okay, fine, up'],
+      nouns: ['crash, fail, die, died, down, outage, problem, issue, trouble, stable, was, did, ok, okay, fine, up'],
       coversNegation: true,
       also: `${ABOUT_STATE}, go, went, stay, time, often, when, point`,
       slots: { name, range: { type: 'range', isRequired: true } },
@@ -297,6 +333,17 @@ export const vocabulary: Vocabulary = {
       slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: timelineInput,
       answer: problemsOf,
+    }),
+    frame({
+      method: 'services.history',
+      commands: ['service history'],
+      examples: ['was {name} restarted {range}'],
+      nouns: ['restarted, rebooted, bounced', 'was, did, has, have, been, got, any'],
+      coversNegation: true,
+      also: 'when, why, times, often, ever, itself, unexpectedly, by itself, on its own, who',
+      slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
+      input: ({ name }) => ({ name }),
+      answer: restartsOf,
     }),
     frame({
       method: 'services.list',
@@ -328,7 +375,7 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['service list'],
       examples: ['what image does {name} run'],
-      nouns: ['what image, which image, what command, which command, image of, command of, command line'],
+      nouns: ['what image, which image, what tag, which tag, what command, which command, image of, command of, command line'],
       also: 'run, use, using, container, docker, start, execute',
       slots: { name },
       input: ({ name }) => ({ name }),
@@ -369,7 +416,7 @@ export const vocabulary: Vocabulary = {
       commands: ['service logs', 'app logs'],
       examples: ['logs of {name} [on {node}] [{range}]', '[show [me]] [the] ({name} (logs|output)|(logs|output) (of|for|from) [the] {name} [service])'],
       nouns: [`${LOG_WORDS}, error, warning, line, exception, complaining`],
-      also: `${ABOUT_LOGS}, throwing, ${REPLICAS}`,
+      also: `${ABOUT_LOGS}, before it crashed, before it died, before crashing, before crash, throwing, ${REPLICAS}`,
       slots: { name, node: { type: 'node' }, lines: { type: 'number' }, range: { type: 'range' }, trouble: LOG_TROUBLE },
       input: ({ name, node, lines }) => ({ name, node, lines }),
       answer: (all, { name, range, trouble }) => {
@@ -585,7 +632,7 @@ export const vocabulary: Vocabulary = {
       examples: ['publish {name} [as {as}]'],
       verbs: 'publish, expose, announce, advertise',
       also: 'lan, network, local network, home network, by name, with name, on name, to everyone at home',
-      slots: { name, as: { type: 'word', after: 'as, at, under, under name, with name' } },
+      slots: { name: oneName, as: { type: 'word', after: 'as, at, under, under name, with name' } },
       command: publish,
     }),
     commandFrame({
@@ -597,7 +644,7 @@ export const vocabulary: Vocabulary = {
         'reachable, accessible, available, hostname, host name, local name, dns name, local address, url, name, address, web address, domain, on network, on lan, visible',
       ],
       also: 'lan, network, local network, home network, by name, its own, from, nice, friendly, proper, browser, other devices, phone, tablet, tv',
-      slots: { name, as: { type: 'word', after: 'as, at, under, name, address, hostname, url' } },
+      slots: { name: oneName, as: { type: 'word', after: 'as, at, under, name, address, hostname, url' } },
       command: publish,
     }),
     commandFrame({
@@ -606,7 +653,7 @@ export const vocabulary: Vocabulary = {
       examples: ['change the address of {name} to {as}'],
       verbs: 'change, set',
       nouns: ['address, url, hostname, host name, local name, dns name, domain'],
-      slots: { name, as: { type: 'word', isRequired: true, after: 'to' } },
+      slots: { name: oneName, as: { type: 'word', isRequired: true, after: 'to' } },
       command: publish,
     }),
     commandFrame({
@@ -657,6 +704,7 @@ export const vocabulary: Vocabulary = {
       command: ({ name, node }) => ['service', 'update', name, '--on', node],
     }),
   ],
+  progress: { 'services.restart': rollout, 'services.scale': rollout, 'services.rollback': rollout },
   failures: async ({ nodes }, api) => {
     const services = await api.call('services.list', {});
     const restarted = services.filter(({ replicas }) => replicas.some(({ node, restarts }) => restarts > 0 && (nodes?.includes(node) ?? true)));

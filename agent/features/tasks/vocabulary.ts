@@ -88,4 +88,11 @@ export const vocabulary: Vocabulary = {
       also: 'node, back, mode, again',
     }),
   ],
+  progress: {
+    drain: async (_, { node, isOver }, { api }) => {
+      const view = await api.call('drain-view', { node });
+      if (view.stage === 'cut-short' && isOver !== true) return { failure: drainWords(view).slice(0, -1) };
+      return view.stage === (isOver === true ? 'in-service' : 'done') ? 'done' : 'running';
+    },
+  },
 };

@@ -1,7 +1,7 @@
 /** Sentences that open a shell or forward a port. */
 import { commandFrame, optionWords, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
-const node = { type: 'node', isRequired: true } as const;
+const node = { type: 'node', isRequired: true, isSingle: true } as const;
 const slots = { node, user: { type: { choices: { root: 'root' } } }, account: { type: 'word', after: 'as, as user' } } as const;
 
 function shell(asked: { readonly node: string; readonly user: readonly string[] | undefined; readonly account: string | undefined }): readonly string[] {

@@ -1,5 +1,5 @@
 /** The sentence box: a plan first, and then a run of exactly that plan. */
-import { stepOf, stepsOf, stepWords } from '#agent/features/plans/graph.ts';
+import { stepsOf, stepWords } from '#agent/features/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { signAndWait } from './actions.ts';
@@ -34,7 +34,8 @@ export async function runSentence({ client, context }: Session, typed: string, c
   if (request === null) return { message: answer, table };
   // The request is signed only if it matches the plan's own step and targets.
   const [act, ...later] = stepsOf(plan.steps, 'act');
-  const origin = stepOf(plan.steps, 'call') ?? { method: 'act', input: { action: act?.action, words: act?.words, on: plan.targets } };
+  const first = plan.steps.find(({ kind }) => kind === 'call' || kind === 'act');
+  const origin = first?.kind === 'call' ? first : { method: 'act', input: { action: act?.action, words: act?.words, on: plan.targets } };
   const progress = await signAndWait({ ...client, originOf: () => origin }, request, context);
   return { message: `${answer} ${progress}${later.length === 0 ? '' : ' Later steps will ask under Approvals.'}`, table };
 }

@@ -15,7 +15,7 @@ const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
         second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
-        at risk, lose, survive, belong, has, when, last, was`;
+        at risk, lose, if node dies, if its node dies, if node fails, if it failed over, survive, belong, has, when, last, was`;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -86,7 +86,7 @@ export const vocabulary: Vocabulary = {
       commands: ['volume show'],
       examples: ['where is the data of {volume}'],
       nouns: [
-        `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep files, store files, database stored, database kept, database live`,
+        `data, storage, ${COPIES}, backed up, second copy, spare copy, its files, keep its state, its state kept, keep state, primary, keep files, store files, database stored, database kept, database live`,
       ],
       coversNegation: true,
       also: ABOUT_VOLUMES,
@@ -159,7 +159,10 @@ export const vocabulary: Vocabulary = {
       examples: ['export the volume {volume} to {file}'],
       verbs: 'export, save, dump, archive',
       also: 'as, into, file',
-      slots: { volume, file: { type: { nouns: 'tar file', list: () => Promise.resolve([]), unlisted: /^[^-].*\.tar$/ }, isRequired: true } },
+      slots: {
+        volume: { ...volume, isSingle: true },
+        file: { type: { nouns: 'tar file', list: () => Promise.resolve([]), unlisted: /^[^-].*\.tar$/ }, isRequired: true },
+      },
       command: ({ volume, file }) => ['volume', 'export', volume, file],
     }),
   ],

@@ -143,7 +143,10 @@ export class Attempts {
       for await (const item of api.stream(call, input, options)) output = item;
       stop.throwIfAborted();
     }
-    return outcomeOf(this.#platform.api, output, isOutputUsed);
+    // Such a change, as that of a service with a grant, is made only once it is approved.
+    const request = call.startsWith('services.') ? (output as { readonly request?: unknown } | null | undefined)?.request : undefined;
+    const { error } = typeof request === 'string' ? await followRequest(this.#platform, { request, skipped: [] }, stop) : { error: undefined };
+    return error === undefined ? outcomeOf(this.#platform.api, output, isOutputUsed) : { error };
   }
 
   #interrupted(): Outcome {

@@ -203,10 +203,10 @@ export const contract = {
       output: runView,
     },
     'workflows.watch': {
-      summary: 'A run as it changes, until it ends. With `endOnly`, just its final state.',
+      summary: 'A run as it changes, until it ends. With `endOnly`, just its final state. With `mustSucceed`, any other end is an error.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ run: reference, endOnly: z.boolean().default(false) }),
+      input: z.strictObject({ run: reference, endOnly: z.boolean().default(false), mustSucceed: z.boolean().default(false) }),
       output: runView,
       streams: 'items',
     },

@@ -20,15 +20,14 @@ export type Act = Extract<PlanStep, { readonly kind: 'act' }>;
 /** `readScript` is needed for a plan that runs a script. */
 export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: string) => Activity): Workflow {
   const [schedule, act, call] = [stepOf(plan, 'schedule'), stepOf(plan, 'act'), stepOf(plan, 'call')];
-  if (call !== undefined) return { name, steps: { call: { call: call.method, with: call.input } } };
   const { steps } = compilePlan(plan, (one) => commandOf(one, readScript), false);
   if (stepOf(plan, 'tell') !== undefined) steps['notify'] = notification('query' in steps, act !== undefined);
   // A reboot that was wanted at night is not wanted at noon.
-  return { name, ...(schedule && { triggers: [{ ...triggerOf(schedule.timing), ...(act && { catch_up: 'none' as const }) }] }), steps };
+  return { name, ...(schedule && { triggers: [{ ...triggerOf(schedule.timing), ...((act ?? call) && { catch_up: 'none' as const }) }] }), steps };
 }
 
 interface Compiled {
-  /** `query`, `action`, `action-2`, `query-2` and so on, each after the one before. */
+  /** `query`, `action`, `action-2`, `query-2`, `call` and so on, each after the one before. */
   readonly steps: Record<string, Step>;
   readonly sources: ReadonlyMap<string, { readonly stage: Graph; readonly act?: Act | undefined }>;
 }
@@ -37,17 +36,25 @@ interface Compiled {
 export function compilePlan(plan: Graph, toCommand: (act: Act) => Activity | undefined, alwaysQuery: boolean): Compiled {
   const steps: Record<string, Step> = {};
   const sources = new Map<string, { readonly stage: Graph; readonly act?: Act | undefined }>();
-  const counts = { query: 0, action: 0 };
+  const counts = { query: 0, action: 0, call: 0 };
   let after: string[] = [];
   for (const stage of stagesOf(plan)) {
     const add = (step: Step, act?: Act): string => {
-      const kind = act === undefined ? 'query' : 'action';
+      const kind = step.call !== undefined ? 'call' : act === undefined ? 'query' : 'action';
       counts[kind] += 1;
       const name = counts[kind] === 1 ? kind : `${kind}-${String(counts[kind])}`;
       steps[name] = { ...step, ...(after.length > 0 && { after }) };
       sources.set(name, { stage, act });
       return name;
     };
+    const call = stepOf(stage, 'call');
+    if (call !== undefined) {
+      after = [add({ call: call.method, with: call.input })];
+      // A run that a call starts reports its failure to nobody.
+      const watch = { run: `\${{ steps.${after.join()}.output.id }}`, endOnly: true, mustSucceed: true };
+      if (/^workflows\.(run|retry)$/.test(call.method)) after = [add({ call: 'workflows.watch', with: watch, timeout: '1d', repeatable: true })];
+      continue;
+    }
     const acts = stepsOf(stage, 'act').map((act) => ({ act, command: toCommand(act) }));
     const [selection, query] = [selectorKeys(stage), queryOf(stage)];
     const hasQuery = query !== undefined || alwaysQuery || acts.some(({ command }) => command !== undefined);

@@ -1,4 +1,5 @@
 /** A run as text: its graph, and the report of attempts and compensations. Pure. */
+import type { Progress } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Palette } from '#core/terminal/palette.ts';
 import { printable, renderTable, visibleWidth } from '#core/terminal/table.ts';
@@ -91,4 +92,9 @@ function attemptLines(name: string, { state, note, attempts }: StepRecord): read
   const describe = ({ node, error, endedAt, fallback }: StepRecord['attempts'][number], index: number): string =>
     `${name}, attempt ${String(index + 1)}${fallback === true ? ' (fallback)' : ''}${node === null ? '' : ` on ${node}`}: ${error ?? (endedAt === null ? 'running' : 'succeeded')}`;
   return [...attempts.map(describe).map(printable), ...waits];
+}
+
+export function progressOf({ id, workflow, state }: RunView): Progress {
+  if (state === 'running' || state === 'succeeded') return state === 'running' ? 'running' : 'done';
+  return { failure: `run ${id} of ${workflow} ${state === 'failed' ? 'failed' : 'was cancelled'}; see \`robonet workflow show ${id}\`` };
 }

@@ -2,13 +2,14 @@
 import { Readable } from 'node:stream';
 import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Attempts } from './attempts.ts';
 import { Authorizations } from './authorizations.ts';
 import type { GrantClaim } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
 import type { Workflow } from './definition.ts';
+import { errors } from './errors.ts';
 import { History } from './history.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { LocalSchedules } from './local-schedules.ts';
@@ -17,6 +18,7 @@ import { readLogs } from './logs.ts';
 import { approvalProblem, authorProblems, recordEvents, samples, stalledProblem, statusProblems } from './monitoring.ts';
 import { Registry } from './registry.ts';
 import { Repository } from './repository.ts';
+import { progressOf } from './run-text.ts';
 import { ELECTION, Runs } from './runs.ts';
 import type { Answers } from './schedule.ts';
 import { type Located, Schedules } from './schedules.ts';
@@ -108,7 +110,13 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.retry': (input, { principal }) => runs.retry(input, principal),
       'workflows.cancel': ({ run, dryRun }, { principal }) => runs.cancel(run, principal, dryRun),
       'workflows.show': async ({ run }) => runs.view(await runs.find(run)),
-      'workflows.watch': ({ run, endOnly }, { signal }) => runs.watch(run, endOnly, signal),
+      async *'workflows.watch'({ run, endOnly, mustSucceed }, { signal }) {
+        for await (const view of runs.watch(run, endOnly, signal)) {
+          yield view;
+          const progress = progressOf(view);
+          if (mustSucceed && typeof progress === 'object') throw new Fault(errors['RN-WORKFLOW-003'], progress.failure);
+        }
+      },
       async *'workflows.logs'({ run, step }, { signal }) {
         yield* readLogs(api, runs.view(await runs.find(run)), step, signal);
       },

@@ -17,7 +17,7 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import type { RunRecord } from './records.ts';
-import { stateOf } from './run-text.ts';
+import { progressOf, stateOf } from './run-text.ts';
 import { isScheduleName } from './schedule.ts';
 
 const WORKFLOW: NameType = {
@@ -77,7 +77,7 @@ export const vocabulary: Vocabulary = {
         '(what|which) workflows (are there|do i have|are running|failed)',
         'did any workflows fail [{range}]',
       ],
-      nouns: ['workflow, pipeline, automation, automated job, automatic job, routine, workflow runs'],
+      nouns: ['workflow, pipeline, automation, automated job, automatic job, nightly jobs, scheduled jobs run, routine, workflow runs'],
       coversNegation: true,
       also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress, available,
         installed, registered, i run, succeeded`,
@@ -129,7 +129,7 @@ export const vocabulary: Vocabulary = {
         `approval, approve, request, is waiting, anything waiting, waiting on me, sign off, sign-off, signature, vote on, to join, needs ok, needs confirmation, join request, waiting for me, to approve, i approve, to confirm, to sign off, confirm, anything pending, what is pending,
         go-ahead, decision, wants to join, wanting to join, unapproved`,
       ],
-      also: `waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command, action, change, operation, unapproved, thing, stuff, attention,
+      also: `stuck, blocked, held up, waiting, pending, open, outstanding, awaiting, queue, queued, new, trying, asking, join, left, should, must, required, device, board, pi, command, action, change, operation, unapproved, thing, stuff, attention,
         needing, require, have to, anyone else, authorization, permission, raspberry, unanswered, undecided`,
       input: () => ({}),
       answer: async ({ approvals, requests }, _, { api }) => {
@@ -163,7 +163,7 @@ export const vocabulary: Vocabulary = {
       nouns: [`${OUTCOME}, workflow, when, how, step, last, latest`],
       coversNegation: true,
       also: `${ABOUT_STATE}, ${LATEST_WORDS}, through, far, along, nightly, error, long, take, took, stage, part, cause, reason, make, previous, executed, in progress, end,
-        duration, started, begin, began, stop, stopped, manage, break, at which, exit code, happened with, attempt, execution, yet, made`,
+        hit, run into, throw, duration, started, begin, began, stop, stopped, manage, break, at which, exit code, happened with, attempt, execution, yet, made`,
       slots: { name, range: { type: 'range' } },
       input: ({ name }) => ({ run: name }),
       ifFault: NO_RUN,
@@ -311,6 +311,11 @@ export const vocabulary: Vocabulary = {
       },
     }),
   ],
+  progress: {
+    'workflows.run': async ({ id }, _, { api }) => progressOf(await api.call('workflows.show', { run: id })),
+    'workflows.retry': async ({ id }, _, { api }) => progressOf(await api.call('workflows.show', { run: id })),
+    'workflows.cancel': async ({ id }, _, { api }) => ((await api.call('workflows.show', { run: id })).state === 'running' ? 'running' : 'done'),
+  },
   failures: async ({ range }, api) => {
     const { runs } = await api.call('workflows.list', {});
     const failed = runs.filter((run) => run.state === 'failed' && ranIn(run, range));
