@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
 import { type Graph, stepOf, stepWords } from '#agent/features/plans/graph.ts';
+import { scheduledWorkflow } from '#agent/features/workflows/from-plan.ts';
 import { localTime, planWords } from '#agent/features/workflows/schedule-command.ts';
 import type { Draft } from '#agent/features/workflows/schedule.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -14,7 +15,7 @@ import { printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { costWords, outlookOf } from './outlook.ts';
-import { isStorable, scheduledWorkflow } from './wait.ts';
+import { isStorable } from './wait.ts';
 
 /** A sentence that was read. */
 export interface ScheduledPlan {

@@ -3,6 +3,7 @@ import { failureWords } from '#agent/features/approvals/command-words.ts';
 import type { Conclusion } from '#agent/features/plans/conclusion.ts';
 import { type Graph, stepOf } from '#agent/features/plans/graph.ts';
 import { executePlan } from '#agent/features/workflows/execute-plan.ts';
+import { scheduledWorkflow } from '#agent/features/workflows/from-plan.ts';
 import { listOf } from '#agent/platform/answers.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -16,7 +17,7 @@ import { problemsFor } from './problems.ts';
 import type { Mesh } from './planner.ts';
 import { changesSomething, partsOfPlan, type PlanReading } from './reading.ts';
 import { actionTargets, answerFor, awaitChange, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
-import { asSchedule, isStorable, scheduledWorkflow } from './wait.ts';
+import { asSchedule, isStorable } from './wait.ts';
 import { sentenceOf, summaryOf } from './wording.ts';
 
 type Result = Omit<SentenceResult, 'id'>;

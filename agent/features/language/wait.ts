@@ -1,8 +1,6 @@
 /** A plan that waits is stored as a schedule that runs once, and one with calls as a workflow with a trigger. Pure. */
-import { type Graph, graphId, type StoredGraph, type WaitStep } from '#agent/features/plans/graph.ts';
+import type { Graph, StoredGraph, WaitStep } from '#agent/features/plans/graph.ts';
 import { nextTime, WEEKDAYS } from '#agent/features/plans/timing.ts';
-import type { Workflow } from '#agent/features/workflows/definition.ts';
-import { workflowOfPlan } from '#agent/features/workflows/from-plan.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { type Millis, MINUTE } from '#core/time/time.ts';
@@ -14,11 +12,6 @@ export function asSchedule(graph: Graph, now: Millis, zone = systemTimeZone()): 
 
 export function isStorable(steps: Graph): steps is StoredGraph {
   return steps.every(({ kind }) => kind !== 'wait' && kind !== 'call');
-}
-
-/** The same plan gets the same name, so it is saved once. */
-export function scheduledWorkflow(sentence: string, steps: Graph): Workflow {
-  return { ...workflowOfPlan(`scheduled-${graphId(steps).slice(0, 8)}`, steps), description: sentence };
 }
 
 function endOfWait(step: WaitStep, now: Millis, zone: string): Millis {

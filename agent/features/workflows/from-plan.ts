@@ -1,6 +1,6 @@
 /** Translates between a sentence's plan and a workflow. Pure. */
 import { ERRANDS } from '#agent/features/actions/errands.ts';
-import { type Graph, type Selector, stagesOf, type Step as PlanStep, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import { type Graph, graphId, type Selector, stagesOf, type Step as PlanStep, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
 import { type Timing, WEEKDAYS } from '#agent/features/plans/timing.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Activity, hasSelection, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
@@ -24,6 +24,11 @@ export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: st
   if (stepOf(plan, 'tell') !== undefined) steps['notify'] = notification('query' in steps, act !== undefined);
   // A reboot that was wanted at night is not wanted at noon.
   return { name, ...(schedule && { triggers: [{ ...triggerOf(schedule.timing), ...((act ?? call) && { catch_up: 'none' as const }) }] }), steps };
+}
+
+/** For a plan with a time and calls. The same plan gets the same name, so it is saved once. */
+export function scheduledWorkflow(sentence: string, steps: Graph): Workflow {
+  return { ...workflowOfPlan(`scheduled-${graphId(steps).slice(0, 8)}`, steps), description: sentence };
 }
 
 interface Compiled {
