@@ -186,7 +186,7 @@ export const vocabulary: Vocabulary = {
       examples: ['(list|show [me]) [the] alert rules'],
       nouns: [
         `${ALERTS}, notified, alerted, warned`,
-        'rule, threshold, receiver, configured, set up, defined, will, where, recipient, who gets, who receives, channel, destination, condition, setting, config',
+        'rule, threshold, receiver, configured, set up, defined, will, where, recipient, who gets, who receives, channel, destination, =what triggers, =what causes, =what sets off, condition, setting, config',
       ],
       also: 'active, effect, go, sent, notified, email, delivered, send, when, enabled, trigger, warned, something breaks, something fails, something goes wrong, there is problem',
       input: () => ({}),

@@ -44,7 +44,7 @@ export const vocabulary: Vocabulary = {
         `published, url, domain, domain name, dns name, dns record, dns entry, local name, .local name, .local, local address, .local address, mdns name, mdns, web address, service address,
           service name, app address, addresses of services, addresses of apps, links to services, links to apps, floating ip, floating address, virtual ip, vip, ingress, proxy,
           reverse proxy, =routes, endpoint, which names, what names, list names, show names, name list, =websites, =web sites, =web pages, dns, local addresses, friendly names,
-        name resolution, all links, list links, show links, bookmarks, names not resolving, names resolving, names working, host names for services, shared ip, cluster ip, shared address, hostnames in use, hostnames are in use`,
+        what hostnames, which hostnames, name resolution, all links, list links, show links, bookmarks, names not resolving, names resolving, names working, host names for services, shared ip, cluster ip, shared address, hostnames in use, hostnames are in use`,
       ],
       coversNegation: true,
       also: ABOUT_NAMES,

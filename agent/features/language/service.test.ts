@@ -168,7 +168,7 @@ it('answers about failures from the records of other features, and not for a tim
 it('runs a later step only after a workflow has succeeded, and reports the failure of a scheduled one', async () => {
   const { client, robonet } = attic();
   await client.call('workflows.apply', { definition: { name: 'tidy', steps: { read: { call: 'kv.list' } } } });
-  const silences = async () => (await client.call('alerts.list', {})).silences.map(({ node }) => node).sort();
+  const silences = async () => (await client.call('alerts.list', {})).silences.map(({ node }) => String(node)).sort();
   expect(await robonet(['do', '--yes', 'run the nightly workflow, then silence the alerts on shed'])).toMatchObject({
     err: expect.stringContaining('later steps'),
   });

@@ -469,7 +469,7 @@ export const vocabulary: Vocabulary = {
       method: 'objects.put',
       commands: ['store put'],
       examples: ['put {path} into the store [under {folder}]'],
-      verbs: 'put, upload, save, add, copy, store put, send, push, stash, keep',
+      verbs: 'put, upload, save, add, copy, store put, send, push, stash, stick, drop off, keep',
       nouns: [
         `to store, in store, into store, to object store, in object store, into object store, to mesh, in mesh, to storage, in storage, into storage, into mesh, on mesh,
         on store, to shared storage, in shared storage`,

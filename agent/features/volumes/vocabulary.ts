@@ -15,7 +15,7 @@ const COPIES =
   'standby, replicated, mirrored, unreplicated, replication, in sync, synced, out of sync, lag, lagging, behind, pinned, holder, fail over, failover, would take over, will take over, takes over, protected, unprotected';
 const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, store, kept, hold, live, located, far, old, fresh, up to date, persistent, docker, service, app, attached, use,
         second, spare, extra, another, other, keep, saved, sit, synchronized, synchronised, syncing, sync, caught up, current, mounted, primary, defined, set up, enough,
-        at risk, lose, if node dies, if its node dies, if node fails, if it failed over, survive, belong, has, when, last, was`;
+        copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, survive, belong, has, when, last, was`;
 const TO_A_TIME = `from, at, as of, as, back, state, how, what, it was, its, snapshot, point, around, about, way, like, they were, was, version, copy, taken, it looked, its state,
         back to`;
 
@@ -117,7 +117,7 @@ export const vocabulary: Vocabulary = {
       commands: ['volume move'],
       examples: ['move {volume} to {node}'],
       verbs: 'move, migrate, relocate, transfer, shift, fail over, switch, hand over, rehome',
-      also: 'over, across, and its data, with its data, and its volume, with its volume, together, along with its data, including its data, all, its',
+      also: 'over, back, across, and its data, with its data, and its volume, with its volume, together, along with its data, including its data, all, its',
       slots: { volume, node: { type: 'node', isRequired: true, after: 'to, onto' } },
       input: ({ volume, node }) => ({ volume, to: node }),
       answer: ({ service, from, to }) => ({ text: `${service} moves with its volumes from ${from} to ${to}.` }),
