@@ -37,6 +37,8 @@ export interface Loop {
   failed(error: unknown): void;
   /** Runs one round and reports the outcome. Never rejects; resolves to undefined after a failure. */
   run<Result>(round: () => Promise<Result> | Result): Promise<Result | undefined>;
+  /** For a round that only an event starts. After a failure it is repeated, until it or a later round succeeds. */
+  runUntilDone(round: () => unknown): void;
 }
 
 export interface Health {
@@ -50,6 +52,7 @@ export interface Health {
 }
 
 const GRACE_MS = 30_000;
+const RETRY_MS = 10_000;
 const FAILED_SKILL = 'failed-feature=';
 
 /** What a node announces while the feature is not running because its start failed. */
@@ -69,6 +72,7 @@ interface Entry {
 /** Holds what all features and platform parts have raised, in memory only. */
 export class HealthRegistry {
   readonly #entries = new Map<string, Entry>();
+  readonly #retries = new Map<string, NodeJS.Timeout>();
   readonly #clock: DriverClock;
   readonly #log: Log;
 
@@ -94,7 +98,11 @@ export class HealthRegistry {
   }
 
   #loop(key: string, activity: string, { severity = 'warning', next, graceMs = GRACE_MS }: LoopOptions, signal?: AbortSignal): Loop {
-    const succeeded = (): void => void this.#entries.delete(key);
+    const succeeded = (): void => {
+      this.#entries.delete(key);
+      clearTimeout(this.#retries.get(key));
+      this.#retries.delete(key);
+    };
     const failed = (error: unknown): void => {
       if (signal?.aborted === true) return;
       const earlier = this.#entries.get(key);
@@ -102,20 +110,23 @@ export class HealthRegistry {
       const problem = { code: 'BACKGROUND_FAILING', severity, subject: activity, text: `${activity} keeps failing: ${messageOf(error)}` };
       this.#entries.set(key, { problem: { ...problem, next: next ?? nextStepFor(error) }, from: earlier?.from ?? this.#clock.now().mono + graceMs });
     };
-    return {
-      succeeded,
-      failed,
-      run: async (round) => {
-        try {
-          const result = await round();
-          succeeded();
-          return result;
-        } catch (error) {
-          failed(error);
-          return undefined;
-        }
-      },
+    const run: Loop['run'] = async (round) => {
+      try {
+        const result = await round();
+        succeeded();
+        return result;
+      } catch (error) {
+        failed(error);
+        return undefined;
+      }
     };
+    const runUntilDone = (round: () => unknown): void =>
+      void run(round).then(() => {
+        clearTimeout(this.#retries.get(key));
+        if (!this.#entries.has(key)) return;
+        this.#retries.set(key, setTimeout(() => signal?.aborted === true || runUntilDone(round), this.#clock.realDelay(RETRY_MS)).unref());
+      });
+    return { succeeded, failed, run, runUntilDone };
   }
 
   #repeat(loop: Loop, intervalMs: Millis, round: () => unknown, signal?: AbortSignal): () => void {

@@ -92,7 +92,7 @@ export class LocalStrikers {
     return striker.watch(() => {
       this.#announce();
       if (striker.config !== saved)
-        void this.#platform.health.loop('saving the default models').run(() => {
+        this.#platform.health.loop('saving the default models').runUntilDone(() => {
           this.#save(this.all.map((each) => each.config));
           saved = striker.config;
         });

@@ -26,20 +26,26 @@ export class Usage {
   /** Written within a few seconds, so that a busy node makes few writes. */
   record(row: UsageRow): void {
     this.#pending.push(row);
-    this.#timer ??= setTimeout(() => void this.flush(), LIMITS.probeMs).unref();
+    this.#schedule();
   }
 
   async flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     if (this.#pending.length === 0) return;
-    await this.#platform.health.loop('recording model usage').run(async () => {
+    const { health, signal } = this.#platform;
+    await health.loop('recording model usage').run(async () => {
       const database = await this.#open();
       const sums = FIGURES.map((figure) => `${figure} = ${figure} + excluded.${figure}`).join(', ');
       const add = database.prepare(`INSERT INTO usage VALUES (:day, :user, :node, :${FIGURES.join(', :')}) ON CONFLICT DO UPDATE SET ${sums}`);
-      for (const row of sum(this.#pending.splice(0))) add.run({ ...row, day: this.#today() });
       database.prepare('DELETE FROM usage WHERE day < ?').run(Math.floor(this.#platform.state.retention.cutoff(LIMITS.usageMsMax) / DAY));
+      for (this.#pending = sum(this.#pending); this.#pending.length > 0; this.#pending.shift()) add.run({ ...this.#pending[0], day: this.#today() });
     });
+    if (this.#pending.length > 0 && !signal.aborted) this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#timer ??= setTimeout(() => void this.flush(), LIMITS.probeMs).unref();
   }
 
   async local(days: number): Promise<UsageRow[]> {

@@ -84,7 +84,10 @@ export class Library {
     if (known !== undefined && isEnough(known.value, freshness)) {
       // A task can use a stored image without a quorum.
       if (this.#platform.clock.now().wall - known.value.usedAt > DAY)
-        void this.#platform.health.loop('noting the use of an image').run(() => this.#register(known.key, known.value));
+        this.#platform.health.loop('noting the use of an image').runUntilDone(async () => {
+          const current = this.find(image);
+          if (current !== undefined) await this.#register(current.key, current.value);
+        });
       return yield { text: `${known.value.name} is in the mesh`, pin: { digest: known.key, architectures: known.value.architectures } };
     }
     const reference = parseReference(image);

@@ -20,7 +20,9 @@ export function start(platform: Platform): Service<'kv'> {
       opening = undefined;
       throw error;
     }));
-  const keep = (): void => void (opening === undefined && health.loop('opening the earlier kv values').run(undoLog));
+  const keep = (): void => {
+    if (opening === undefined) health.loop('opening the earlier kv values').runUntilDone(undoLog);
+  };
   const unsubscribe = store.onChange(PREFIX, keep);
   if (store.local.list(PREFIX, { limit: 1 }).entries.length > 0) keep();
   /** The local copy is empty outside a mesh, which would look like missing keys. */

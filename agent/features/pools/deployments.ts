@@ -105,7 +105,15 @@ export class Deployments {
   #reconcile(): void {
     const { store, members, authority, health } = this.#platform;
     const { entries } = deploymentsIn(store).local.list('');
-    void health.loop('recording the grants of workers').run(() => this.grants.reconcile(new Map(entries.map(({ key, value }) => [key, value]))));
+    health.loop('recording the grants of workers').runUntilDone(() =>
+      this.grants.reconcile(
+        new Map(
+          deploymentsIn(store)
+            .local.list('')
+            .entries.map(({ key, value }) => [key, value]),
+        ),
+      ),
+    );
     const wanted = entries
       .filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
       .filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null);

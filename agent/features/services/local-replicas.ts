@@ -133,9 +133,9 @@ export class LocalReplicas {
 
   #save(mesh: string | null, revision: number): void {
     const { health } = this.#parts.platform;
-    const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
-    if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
-    void health.loop("saving the list of this node's services").run(() => {
+    health.loop("saving the list of this node's services").runUntilDone(() => {
+      const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
+      if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
       if (next.assignments.length > 0) this.#file.writeJson(next);
       else this.#file.remove();
       this.#saved = next;

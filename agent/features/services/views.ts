@@ -53,7 +53,10 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   );
   const usable = replicas.filter(({ aid, version: running }) => {
     const node = nodes.find(aid);
-    return node !== undefined && nodes.isOnline(aid) && (running === version || nodes.obstacles(node, name, spec).length === 0);
+    // The scheduler leaves a replica on a suspect node.
+    return (
+      node !== undefined && (nodes.isOnline(aid) || node.liveness === 'suspect') && (running === version || nodes.obstacles(node, name, spec).length === 0)
+    );
   });
   const others = platform.members.list().filter(({ aid }) => !usable.some((replica) => replica.aid === aid));
   const previous = records.rollbackOf(entry);
