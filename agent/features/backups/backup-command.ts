@@ -22,7 +22,7 @@ import type { Failure, Outcome, Place } from './contract.ts';
 import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.ts';
 import { errors } from './errors.ts';
 import { totalBytes } from './generations.ts';
-import { shellWord } from './report.ts';
+import { findingOf, shellWord } from './report.ts';
 import { BackupRun, type RunResult } from './run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
 
@@ -30,11 +30,15 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
   const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
   if (typed === '') throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
   const place = await placeOf(client, typed);
-  const record = async (outcome: Outcome): Promise<void> => {
-    await client.call('backups.record', { ...place, outcome }).catch((error: unknown) => {
-      if (!isFault(error, 'RN-AGENT-008')) context.output.note(printable(`\`robonet status\` will not show this run: ${messageOf(error)}`));
-    });
-  };
+  const record = async (outcome: Outcome): Promise<boolean> =>
+    client.call('backups.record', { ...place, outcome }).then(
+      () => true,
+      (error: unknown) => {
+        if (isFault(error, 'RN-AGENT-008')) return true;
+        context.output.note(printable(`\`robonet status\` will not show this run: ${messageOf(error)}`));
+        return false;
+      },
+    );
   try {
     return await backUpTo(place, invocation, context, record);
   } catch (cause) {
@@ -50,7 +54,12 @@ export async function placeOf(client: AgentClient, typed: string): Promise<Place
   return { path: resolve(typed), ...((await client.remote()) === undefined ? {} : { computer: hostname() }) };
 }
 
-async function backUpTo(place: Place, invocation: Invocation, context: VerbContext, record: (outcome: Outcome) => Promise<void>): Promise<number | undefined> {
+async function backUpTo(
+  place: Place,
+  invocation: Invocation,
+  context: VerbContext,
+  record: (outcome: Outcome) => Promise<boolean>,
+): Promise<number | undefined> {
   const { output } = context;
   const [client, path] = [clientFor(invocation), invocation.argument(0) ?? ''];
   const folder = new BackupFolder(path, new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')));
@@ -86,7 +95,10 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   // So that a first run that is killed is listed. If this fails, the record of the result says so.
   const begun = known === null ? client.call('backups.record', place).catch(() => null) : Promise.resolve(null);
   const [result, volumes] = await begun
-    .then(() => run.run())
+    .then(async () => {
+      if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0) await folder.noteRestart();
+      return run.run();
+    })
     .then(async (objects) => {
       const { keep, time: dated } = objects.generation;
       // Both kinds of generation get the corrected time if this computer's clock is behind.
@@ -98,29 +110,46 @@ async function backUpTo(place: Place, invocation: Invocation, context: VerbConte
   const failure = failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0);
   const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes, keep: generation.keep };
+  const [vanished, vanishedOfVolumes] = [await folder.vanished(), await folder.volumes().vanished()];
   const lost = {
     lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
     lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0),
     repaired: rest.repaired.length,
-    wasEmptied: found === 'empty' && known?.lastGood != null,
+    vanished: vanished.length + vanishedOfVolumes.length,
+    wasEmptied: await folder.wasRestarted(),
   };
-  await record(failure === undefined ? { good: { ...good, ...lost } } : { failure });
+  if ((await record(failure === undefined ? { good: { ...good, ...lost } } : { failure })) && failure === undefined) {
+    await folder.forgetLosses(vanished);
+    await folder.volumes().forgetLosses(vanishedOfVolumes);
+  }
+  const verifiedBytes = rest.verifiedBytes + (volumes?.verifiedBytes ?? 0);
   report.failed.push(...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []));
-  const document = { ...report, ...(volumes && { volumes: volumes.names }), backup: { generation: generation.number, ...rest } };
+  const document = {
+    ...report,
+    ...(volumes && { volumes: volumes.names }),
+    backup: { generation: generation.number, ...rest, verifiedBytes, vanished: lost.vanished, wasEmptied: lost.wasEmptied },
+  };
   finish(context, document, 'backed up', ` to ${path}`);
-  output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(rest.verifiedBytes)} read back`);
+  output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`);
   if (volumes !== undefined)
     output.line(`${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied`);
+  // This run clears it, and it may not have been seen.
+  const earlier = known?.schedule == null ? undefined : findingOf(known);
   const findings = [
+    ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
+    ...(lost.wasEmptied ? [`${path} held a backup at the last good run and was found empty, so it has no earlier generations`] : []),
+    ...vanished.map((number) => `generation ${number} has vanished from the disk`),
+    ...vanishedOfVolumes.map((number) => `generation ${number} of the volumes has vanished from the disk`),
     ...rest.repaired.map((name) => `repaired: ${name}`),
     ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
     ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0 ? ['damaged beyond repair: an earlier generation of volumes'] : []),
     ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
   ];
   if (!output.json) for (const text of findings) output.complain(printable(text));
-  if (lost.wasEmptied && !output.json) output.complain(printable(`${path} held a backup at the last run and was empty now, so it has no earlier generations`));
   if (found === 'empty') output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
-  return failure !== undefined || (options.verifiesAll && lost.lostVersions > 0) ? EXIT.partlyFailed : EXIT.ok;
+  // A schedule would repeat a run that is complete.
+  const hasLost = (lost.vanished > 0 && !invocation.flag('scheduled')) || (options.verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
+  return failure !== undefined || hasLost ? EXIT.partlyFailed : EXIT.ok;
 }
 
 function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {

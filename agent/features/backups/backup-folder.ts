@@ -1,6 +1,6 @@
 /** The files of a backup (docs/internals/backups.md). All but the marker and the cursor are sealed with the store's key. */
 import { createHmac, randomBytes } from 'node:crypto';
-import { lstat, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
@@ -18,6 +18,10 @@ const OVERHEAD_BYTES = NONCE_BYTES + 16;
 const COPIES = ['a', 'b'];
 /** The one index of format 1 counts as this generation. */
 const FORMAT_1_GENERATION = 1;
+/** An empty file for each generation, apart from `generations/` so that its loss shows. */
+const EXPECTED = 'expected';
+/** In that folder: an earlier backup at this path is gone, and no good run has reported that yet. */
+const RESTARTED = 'restarted';
 /** What file systems and desktops put on an empty disk, and what a run that was cut off at once leaves. */
 const LITTER = /^(?:lost\+found|System Volume Information|\$RECYCLE\.BIN|\.Trash.*|\.Spotlight-V100|\.fseventsd|\.DS_Store|backup\.json\.part)$/;
 
@@ -63,12 +67,34 @@ export class BackupFolder {
   async prepare(): Promise<void> {
     const text = `${JSON.stringify({ format: FORMAT, key: this.#key.id })}\n`;
     if ((await ifExists(readFile(join(this.path, 'backup.json'), 'utf8'))) !== text) await replace(join(this.path, 'backup.json'), [Buffer.from(text)]);
-    for (const folder of ['data', 'generations']) {
+    for (const folder of ['data', 'generations', EXPECTED]) {
       await mkdir(join(this.path, folder), { recursive: true });
       if (!(await lstat(join(this.path, folder))).isDirectory()) throw unusable(`${join(this.path, folder)} is a link, not a folder`);
       for (const name of await this.#names(folder)) if (/^(?:[0-9a-f]{32}|\d+\.[ab])\.part$/.test(name)) await rm(join(this.path, folder, name));
     }
+    const expected = await this.#names(EXPECTED);
+    for (const number of await this.numbers()) if (!expected.includes(String(number))) await this.#expect(number);
     await syncFolder(this.path);
+  }
+
+  /** The generations whose files are gone although no run has deleted them. Oldest first. */
+  async vanished(): Promise<number[]> {
+    const [expected, found] = [await this.#names(EXPECTED), new Set(await this.numbers())];
+    return expected.flatMap((name) => (/^\d+$/.test(name) && !found.has(Number(name)) ? [Number(name)] : [])).sort((a, b) => a - b);
+  }
+
+  async noteRestart(): Promise<void> {
+    await this.prepare();
+    await this.#expect(RESTARTED);
+  }
+
+  async wasRestarted(): Promise<boolean> {
+    return (await this.#names(EXPECTED)).includes(RESTARTED);
+  }
+
+  /** Call when a run has reported them. */
+  async forgetLosses(vanished: readonly number[]): Promise<void> {
+    for (const name of [...vanished, RESTARTED]) await this.#stopExpecting(name);
   }
 
   /** Oldest first. */
@@ -78,9 +104,10 @@ export class BackupFolder {
     return [...new Set(numbers)].sort((a, b) => a - b);
   }
 
-  /** Also counts generations that were set aside, so that no number is used twice. */
+  /** Also counts generations that were set aside or have vanished, so that no number is used twice. */
   async nextNumber(): Promise<number> {
-    return Math.max(0, ...(await this.numbers()), ...(await this.#names('generations')).map((name) => Number.parseInt(name, 10) || 0)) + 1;
+    const names = [...(await this.#names('generations')), ...(await this.#names(EXPECTED))];
+    return Math.max(0, ...(await this.numbers()), ...names.map((name) => Number.parseInt(name, 10) || 0)) + 1;
   }
 
   /** The generations that were set aside, and whose files nobody has deleted. */
@@ -109,14 +136,17 @@ export class BackupFolder {
   async writeGeneration(generation: Generation): Promise<void> {
     const sealed = this.#seal(`backup generation ${generation.number}`, gzipSync(JSON.stringify(generationRecord.parse(generation))));
     for (const path of this.#copiesOf(generation.number)) await replace(path, [sealed]);
+    await this.#expect(generation.number);
     if (generation.number === FORMAT_1_GENERATION) await rm(join(this.path, 'index'), { force: true });
   }
 
   async removeGeneration(number: number): Promise<void> {
+    await this.#stopExpecting(number);
     for (const path of this.#filesOf(number)) await rm(path, { force: true });
   }
 
   async setGenerationAside(number: number): Promise<void> {
+    await this.#stopExpecting(number);
     const prefix = join(this.path, 'generations', String(number));
     for (const [index, path] of this.#filesOf(number).entries()) await ifExists(rename(path, `${prefix}.damaged-${index + 1}`));
   }
@@ -181,6 +211,18 @@ export class BackupFolder {
 
   writeCursor(version: string): Promise<void> {
     return replace(join(this.path, 'verified'), [Buffer.from(version)]);
+  }
+
+  async #expect(name: number | string): Promise<void> {
+    await mkdir(join(this.path, EXPECTED), { recursive: true });
+    await writeFile(join(this.path, EXPECTED, String(name)), '', { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EEXIST') throw error;
+    });
+    await syncFolder(join(this.path, EXPECTED));
+  }
+
+  async #stopExpecting(name: number | string): Promise<void> {
+    await ifExists(rm(join(this.path, EXPECTED, String(name))).then(() => syncFolder(join(this.path, EXPECTED))));
   }
 
   async #names(folder: string): Promise<string[]> {

@@ -1,5 +1,5 @@
 import { hash, randomBytes } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
@@ -254,6 +254,61 @@ test('damaged and missing files are repaired, also those of older generations', 
   for (const copy of [1, 2]) rmSync(join(folder, `generations/2.damaged-${copy}`));
   await store('backup', folder, '--keep', '1');
   expect(problems()).toEqual([]);
+});
+
+test('--verify reads what it has just written, and a plain run reads the files that no generation lists', async () => {
+  const folder = path('adopted');
+  const { version } = await put('doc', 'content');
+  expect((await json('backup', folder, '--verify')).backup.verifiedBytes).toBe(7);
+  flipByte(join(folder, 'data', version));
+  rmSync(join(folder, 'generations'), { recursive: true });
+  expect((await store('restore', '--from', folder)).err).toContain('are missing');
+  expect((await json('backup', folder)).backup).toMatchObject({ generation: 2, repaired: ['f/doc'], vanished: 1 });
+  const { write } = BackupFolder.prototype;
+  vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(function (entry, content) {
+    return write.call(this, entry, content).then(() => flipByte(join(folder, 'data', entry.version)));
+  });
+  await put('doc', 'changed');
+  expect(await json('backup', folder, '--verify')).toMatchObject({ failed: [{ name: 'f/doc' }] });
+  expect(await restored(folder)).toEqual({ doc: 'content' });
+});
+
+test('a vanished generation and a blank disk are warnings, and the return of a rotated disk is not', async () => {
+  const folder = path('rotated');
+  const warnings = () =>
+    a
+      .platform('backups')
+      .problems()
+      .flatMap(({ code, text }) => (code === 'BACKUP_DAMAGED' ? [text] : []));
+  for (const content of ['first', 'second', 'third']) {
+    await put('doc', content);
+    await store('backup', folder);
+  }
+  for (const copy of ['a', 'b']) rmSync(join(folder, `generations/3.${copy}`));
+  expect(await store('restore', '--from', folder, '--dry-run')).toMatchObject({ code: 2, out: expect.stringContaining('generation 3: missing') });
+  expect(await store('backup', folder)).toMatchObject({ code: 2, err: expect.stringContaining('generation 3 has vanished') });
+  expect(warnings()).toEqual([expect.stringContaining('1 generation had vanished')]);
+  expect((await a.robonet(['do', 'are my photos safe?'])).out).toContain('1 generation had vanished');
+
+  renameSync(folder, path('shelf'));
+  vi.spyOn(BackupFolder.prototype, 'write').mockRejectedValueOnce(Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }));
+  expect((await store('backup', folder)).code).toBe(1);
+  expect(await store('backup', folder)).toMatchObject({ code: 0, err: expect.stringContaining('was found empty') });
+  expect(warnings()).toEqual([expect.stringContaining('found its folder empty')]);
+  rmSync(folder, { recursive: true });
+  renameSync(path('shelf'), folder);
+  expect((await store('backup', folder)).code).toBe(0);
+  expect(warnings()).toEqual([]);
+});
+
+test('a restore names the retention that the backup had', async () => {
+  const [folder, write] = [path('retention'), BackupFolder.prototype.writeGeneration];
+  await put('doc', 'x');
+  vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
+    return write.call(this, { ...generation, retention: { ...generation.retention, folders: [{ folder: 'f', keepMs: 90 * 86_400_000 }] } });
+  });
+  await store('backup', folder);
+  expect((await store('restore', '--from', folder)).err).toContain('`robonet store retention f 90d`');
 });
 
 test('a backup restores on another mesh with its key, and names what is damaged', async () => {

@@ -29,6 +29,7 @@ export const good = z.object({
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
   lostVersions: count.default(0).describe('versions in older generations that neither the backup nor the store has intact'),
   repaired: count.default(0).describe('damaged or missing files that were copied again, since the last run that a person started'),
+  vanished: count.default(0).describe('generations whose files were gone, at or after the last run that a person started'),
   wasEmptied: z.boolean().default(false).describe('the folder was found empty, at or after the last run that a person started'),
 });
 export const failure = z.object({ cause: z.string(), next: z.string() });
@@ -69,6 +70,7 @@ export const contract = {
   events: {
     BACKUP_FAILED: 'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
+    BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
     BACKUP_OVERDUE: 'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
   },
   rpc: {

@@ -32,6 +32,8 @@ export const generationRecord = z.object({
   fallbacks: entryList,
   /** Those that were created or configured over S3. */
   buckets: z.array(bucket).optional(),
+  /** How long the store kept old versions, by default and in top-level folders. */
+  retention: z.object({ keepMs: z.number(), folders: z.array(z.object({ folder: z.string(), keepMs: z.number() })) }).optional(),
 });
 export type Generation = z.infer<typeof generationRecord>;
 export type GenerationHead = Pick<Generation, 'number' | 'isFinished'>;

@@ -75,15 +75,13 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
   ]);
   table(['ON', 'FOLDER', 'RUNS', 'LAST GOOD', 'SIZE'], rows);
-  for (const { host, path: folder } of backups.filter(({ schedule, lastGood, lastFailure }) => (schedule ?? lastGood ?? lastFailure) === null))
-    output.line('', printable(`the first run to ${folder} on ${host} has not finished`), '  If it was interrupted, run it again; it resumes.');
   for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? [])) output.line('', printable(text), printable(`  ${next}`));
 }
 
 async function generationsOf(folder: BackupFolder, hasNames = false): Promise<{ view: GenerationView; names: string[] }[]> {
   const views = [];
   const present = new Set<string>();
-  for (const number of await folder.numbers()) {
+  for (const number of [...(await folder.numbers()), ...(await folder.vanished())].sort((a, b) => a - b)) {
     const { generation } = await folder.readGeneration(number);
     const entries = generation?.entries ?? [];
     for (const version of await folder.present(entries.filter((entry) => !present.has(entry.version)))) present.add(version);

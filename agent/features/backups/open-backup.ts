@@ -26,7 +26,7 @@ export async function openBackup(path: string, invocation: Invocation, context: 
 
 interface Skipped {
   readonly number: number;
-  readonly why: 'damaged' | 'dated in the future' | 'dated after a later generation, so a clock was wrong';
+  readonly why: 'damaged' | 'missing' | 'dated in the future' | 'dated after a later generation, so a clock was wrong';
 }
 
 /** The newest generation that fits, and the others that might have fitted too. */
@@ -35,14 +35,19 @@ export async function chooseGeneration(
   wanted: number | undefined,
   asOf = Infinity,
 ): Promise<{ generation: Generation; skipped: Skipped[] }> {
-  const [numbers, skipped] = [await folder.numbers(), [] as Skipped[]];
-  for (const number of numbers.toReversed().filter((each) => wanted === undefined || each === wanted)) {
+  const [numbers, vanished, skipped] = [await folder.numbers(), await folder.vanished(), [] as Skipped[]];
+  for (const number of [...numbers, ...vanished].sort((a, b) => b - a).filter((each) => wanted === undefined || each === wanted)) {
     const { generation } = await folder.readGeneration(number);
-    if (generation === undefined) skipped.push({ number, why: 'damaged' });
+    if (generation === undefined) skipped.push({ number, why: vanished.includes(number) ? 'missing' : 'damaged' });
     else if ((generation.time ?? 0) <= asOf) return { generation, skipped: skipped.concat(await datedLater(folder, number, asOf)) };
     else if (isInFuture(generation.time ?? 0, Date.now())) skipped.push({ number, why: 'dated in the future' });
     else skipped.length = 0; // those after this one are too late as well
   }
+  // A run writes its generation before any content.
+  if (numbers.length === 0 && (vanished.length > 0 || (await folder.versions()).length > 0))
+    throw new Fault(errors['RN-OBJECT-008'], `the generations of ${folder.path} are missing, and its data cannot be restored without them`, {
+      next: 'Put its folder `generations` back, or use another backup. If the store is intact, run `robonet store backup` again.',
+    });
   if (numbers.length === 0)
     throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
       next: 'Run `robonet store backup` again on the mesh that made it.',

@@ -91,7 +91,11 @@ export class Registry {
       if (known === undefined) await this.#results.put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
     } else if ('good' in outcome) {
       const earlier = isUnattended ? known?.lastGood : undefined;
-      const findings = { repaired: outcome.good.repaired + (earlier?.repaired ?? 0), wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true };
+      const findings = {
+        repaired: outcome.good.repaired + (earlier?.repaired ?? 0),
+        vanished: outcome.good.vanished + (earlier?.vanished ?? 0),
+        wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true,
+      };
       await this.#results.put(keyOf(where), { ...where, lastGood: { ...outcome.good, ...findings, at }, lastFailure: null });
     } else if (known !== undefined) {
       const [cause, next] = [outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX), outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX)];

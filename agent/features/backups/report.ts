@@ -26,6 +26,18 @@ export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boo
   return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
 }
 
+/** What runs have found since the last one that a person started. It completes "the backup …". */
+export function findingOf({ schedule, lastGood }: Destination): string | undefined {
+  const { repaired = 0, vanished = 0, wasEmptied = false } = lastGood ?? {};
+  const findings = [
+    ...(wasEmptied ? ['found its folder empty and began again, without the earlier generations'] : []),
+    ...(vanished > 0 ? [`found that ${counted(vanished, 'generation')} had vanished`] : []),
+    // A run by hand has printed its repairs, and they have lost nothing.
+    ...(repaired > 0 && schedule !== null ? [`copied ${counted(repaired, 'damaged or missing object')} again`] : []),
+  ];
+  return findings.length === 0 ? undefined : findings.join(', and ');
+}
+
 export function problemOf(backup: Destination, now: Millis): Problem | undefined {
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const [what, last] = [`the backup to ${path} on ${host}`, `last good run: ${lastGoodText(backup, now)}`];
@@ -48,21 +60,24 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       text: `${what} is overdue (${last})`,
       next: `Check that ${host} is on and its clock is right, then run \`${command}\`.`,
     };
-  const { lostGenerations = 0, lostVersions = 0, repaired = 0, wasEmptied = false } = lastGood ?? {};
+  if (schedule === null && lastGood === null) {
+    const next = `If it was interrupted, run it again on ${host}; it resumes. If that backup is not wanted, run \`${command} --off\`.`;
+    return { ...base, code: 'BACKUP_UNFINISHED', severity: 'notice', text: `the first run to ${path} on ${host} has not finished`, next };
+  }
+  const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
+  const found = findingOf(backup);
   if (lostGenerations + lostVersions === 0) {
-    // A run by hand has printed these findings.
-    if (schedule === null || (repaired === 0 && !wasEmptied)) return undefined;
-    const found = wasEmptied
-      ? 'found its folder empty and began again, without the earlier generations'
-      : `copied ${counted(repaired, 'damaged or missing object')} again`;
-    const next = `Check the disk on ${host}, and replace it if it is failing. Then run \`${command}\`.`;
+    if (found === undefined) return undefined;
+    const check = wasEmptied ? 'Unless you have put in a new disk, check' : 'Check';
+    const again = schedule === null ? `\`robonet store backup ${shellWord(path)}\` there` : `\`${command}\``;
+    const next = `${check} the disk on ${host}, and replace it if it is failing. To clear this, run ${again}.`;
     return { ...base, code: 'BACKUP_DAMAGED', severity: 'warning', text: `${what} ${found}; its newest generation is complete`, next };
   }
   const [lost, cure] =
     lostGenerations > 0
       ? [counted(lostGenerations, 'generation'), `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`]
       : [counted(lostVersions, 'older version'), 'wait until those generations expire, or drop them with a lower --keep'];
-  const text = `${what} has lost ${lost}; its newest generation is complete`;
+  const text = `${what} has lost ${lost}${found === undefined ? '' : `, and ${found}`}; its newest generation is complete`;
   return { ...base, code: 'BACKUP_DAMAGED', severity: 'warning', text, next: `Check the disk on ${host}, and replace it if it is failing. Otherwise ${cure}.` };
 }
 

@@ -12,6 +12,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { isCopyOf, resolve } from './generations.ts';
 import { chooseGeneration, openBackup } from './open-backup.ts';
+import { retentionChanges, retentionOf } from './retention.ts';
 import { attributesOf, restoreBuckets } from './s3-state.ts';
 import { unknownVersions } from './unknown-versions.ts';
 import { restoreAbsentVolumes } from './volume-restore.ts';
@@ -76,6 +77,7 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   report.failed.push(...volumes.failed);
   if (volumes.restored.length > 0) report.volumes = volumes.restored;
   would.push(...volumes.restored.map((name) => `restore volume ${name}`));
+  for (const text of retentionChanges(generation.retention, await retentionOf(client, context), only)) output.note(printable(text));
   if (isDryRun) {
     const checked = onlyMissing
       ? 'no object is missing. The backup was not read; leave out --missing to verify it'

@@ -13,6 +13,7 @@ import { diskFault } from './disk.ts';
 import { displaced, dueForVerification, type Entry, entryList, type Generation, hasSameVersions, plan, resolve, totalBytes } from './generations.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { retentionOf } from './retention.ts';
 import { attributesOf, bucketsOf } from './s3-state.ts';
 import { unknownVersions } from './unknown-versions.ts';
 
@@ -67,21 +68,31 @@ export class BackupRun {
     const pruned = await inventory.prune(next.keep, (version) => present.delete(version));
     await inventory.repair();
     const promised = inventory.files().filter(({ version }) => inventory.isPromised(version));
-    const verifiedBytes = await this.#verify(inventory.files(), present);
-    const broken = promised.filter(({ version }) => !present.has(version));
+    // A file that no generation lists has never been read back, and its length alone proves nothing.
+    const known = new Set(inventory.files().map(({ version }) => version));
+    const adopted = objects.filter(({ version }) => present.has(version) && !known.has(version));
+    let verifiedBytes = (await this.#verify(inventory.files(), present)) + (await this.#readBack(adopted, present));
+    const broken = [...promised, ...adopted].filter(({ version }) => !present.has(version));
+    const before = new Set(present);
     if (next.number !== inventory.newest?.number) await inventory.write(next);
 
     const { report, purged } = await this.#copyNew(objects, present);
     const listed = new Set(objects.map(({ version }) => version));
     const older = broken.filter(({ version }) => !listed.has(version));
     await transfer(this.#context, older, false, (entry, advance) => this.#copy(entry, present, advance).then(() => undefined));
+    if (this.#options.verifiesAll) {
+      const written = [...objects, ...older].filter(({ version }) => present.has(version) && !before.has(version));
+      verifiedBytes += await this.#readBack(written, present);
+      for (const { name, version } of written) if (!present.has(version)) report.failed.push({ name, error: 'the disk damaged it as it was written' });
+    }
     for (const { name } of carried) report.failed.push({ name, error: 'the store has no record of it, so the backup keeps it' });
 
     const entries = next.entries.filter(({ name }) => !purged.has(name));
     // An object that could not be read keeps its fallback.
     const missing = new Set(entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
     const generation = { ...next, isFinished: true, entries, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
-    if (!next.isFinished || purged.size > 0 || next.keep !== inventory.newest?.keep) await inventory.write(generation);
+    const hasNewSettings = next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
+    if (!next.isFinished || purged.size > 0 || hasNewSettings) await inventory.write(generation);
     pruned.push(...(await inventory.prune(next.keep)));
     const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
     const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
@@ -116,13 +127,14 @@ export class BackupRun {
     const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
     const planned = { ...plan(earlier, listed, carried), buckets };
     const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
+    const retention = await retentionOf(this.#client, this.#context);
     // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
     const now = Date.now();
     const time = objects.reduce((latest, object) => (present.has(object.version) ? latest : Math.max(latest, writtenAt(object, now))), now);
     const next =
       newest !== undefined && hasSameVersions(newest.entries, planned.entries) && isDeepStrictEqual(newest.buckets ?? [], buckets)
-        ? { ...newest, keep }
-        : { number: await this.#folder.nextNumber(), time, keep, isFinished: false, ...planned };
+        ? { ...newest, keep, retention }
+        : { number: await this.#folder.nextNumber(), time, keep, retention, isFinished: false, ...planned };
     return { inventory, present, objects, carried, next };
   }
 
@@ -135,13 +147,23 @@ export class BackupRun {
     return entries.filter(({ name }) => !deleted.has(name));
   }
 
-  /** Takes damaged versions out of `present`, and returns the bytes read. */
+  /** Reads back this run's share of the files. */
   async #verify(files: readonly Entry[], present: Set<string>): Promise<number> {
     const folder = this.#folder;
     const stored = files.filter(({ version }) => present.has(version));
     const budget = this.#options.verifiesAll ? Infinity : Math.max(LIMITS.verifyBytesMin, totalBytes(stored) / LIMITS.verifyRuns);
     const due = dueForVerification(stored, await folder.readCursor(), budget);
-    await transfer(this.#context, due, false, async (entry, advance) => {
+    const bytes = await this.#readBack(due, present);
+    // Written in every run, so that a read-only disk is noticed although nothing has changed.
+    await folder.writeCursor(due.at(-1)?.version ?? '0');
+    return bytes;
+  }
+
+  /** Takes damaged versions out of `present`, and returns the bytes read. */
+  async #readBack(files: readonly Entry[], present: Set<string>): Promise<number> {
+    const folder = this.#folder;
+    if (files.length === 0) return 0;
+    await transfer(this.#context, files, false, async (entry, advance) => {
       try {
         for await (const piece of folder.read(entry)) {
           this.#context.signal.throwIfAborted();
@@ -154,9 +176,7 @@ export class BackupRun {
       }
       return undefined;
     });
-    // Written in every run, so that a read-only disk is noticed although nothing has changed.
-    await folder.writeCursor(due.at(-1)?.version ?? '0');
-    return totalBytes(due);
+    return totalBytes(files);
   }
 
   /** An object that is purged during the run, as by `restic prune`, is no failure. */

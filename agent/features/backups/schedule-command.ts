@@ -16,7 +16,7 @@ import { SECOND } from '#core/time/time.ts';
 import { placeOf } from './backup-command.ts';
 import type { Destination } from './contract.ts';
 import { keepOfSchedule } from './generations.ts';
-import { problemOf } from './report.ts';
+import { findingOf, problemOf } from './report.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
@@ -70,9 +70,14 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   const problem = result && problemOf(result, Date.now());
+  // This run clears it, and it may not have been seen.
+  const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
+  const found = earlier && findingOf(earlier);
+  if (found !== undefined && !output.json) output.complain(printable(`an earlier run ${found}`));
   if (problem !== undefined) {
+    const { lostGenerations = 0, lostVersions = 0, vanished = 0 } = result?.lastGood ?? {};
     if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
-    if (problem.code !== 'BACKUP_DAMAGED' || (result?.lastGood?.lostGenerations ?? 0) + (result?.lastGood?.lostVersions ?? 0) > 0) return EXIT.failed;
+    if (problem.code !== 'BACKUP_DAMAGED' || lostGenerations + lostVersions + vanished > 0) return EXIT.failed;
   }
   if (result === undefined && everyMs === undefined) {
     if (!output.json) output.complain(printable(`the run on ${node} ended without a result`), '  See `robonet status`, and run the backup again.');

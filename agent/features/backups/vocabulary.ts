@@ -50,7 +50,9 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
     const faults = [
       ...(lastFailure === null ? [] : [`failed on ${momentWords(lastFailure.at)} (${lastFailure.cause})`]),
       ...(isOverdue(backup, now) ? ['is overdue'] : []),
-      ...(lastGood !== null && (lastGood.wasEmptied || lastGood.lostGenerations + lastGood.lostVersions > 0) ? ['has lost older data'] : []),
+      ...(lastGood !== null && (lastGood.wasEmptied || lastGood.lostGenerations + lastGood.lostVersions + lastGood.vanished > 0)
+        ? ['has lost older data']
+        : []),
     ];
     const timing =
       schedule === null

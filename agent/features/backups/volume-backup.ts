@@ -7,13 +7,14 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/objects/transfer.ts';
 import { withProgress } from '#agent/features/volumes/archive-command.ts';
 import type { Inventory as MeshVolumes } from '#agent/features/volumes/contract.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { chunksOf } from './archive-chunks.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Failure } from './contract.ts';
 import { diskFault } from './disk.ts';
+import { errors } from './errors.ts';
 import { dueForVerification, type Entry, totalBytes } from './generations.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
@@ -26,6 +27,7 @@ export interface VolumeResult {
   readonly names: readonly string[];
   readonly bytes: number;
   readonly copiedBytes: number;
+  readonly verifiedBytes: number;
   /** The backup keeps its earlier copy of each. */
   readonly failed: readonly (Failure & { readonly name: string })[];
   /** Damaged chunks that could not be copied again, and generations that were set aside. */
@@ -48,6 +50,7 @@ export class VolumeBackup {
   readonly #folder: BackupFolder;
   #present = new Set<string>();
   #copiedBytes = 0;
+  #verifiedBytes = 0;
 
   constructor(client: AgentClient, context: VerbContext, backup: BackupFolder) {
     this.#client = client;
@@ -73,7 +76,7 @@ export class VolumeBackup {
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
       try {
         // All of a service's volumes are from one run, or its database would not match its files.
-        for (const [name, entries] of await this.#copyService(own, earlier)) next.set(name, entries);
+        for (const [name, entries] of await this.#copyService(own, earlier, verifiesAll)) next.set(name, entries);
       } catch (cause) {
         this.#context.signal.throwIfAborted();
         const error = diskFault(cause, folder.path);
@@ -97,14 +100,23 @@ export class VolumeBackup {
       await inventory.write({ number: await folder.nextNumber(), time, keep, isFinished: true, entries, fallbacks: [] });
     await inventory.prune(keep);
     const lostGenerations = await folder.countSetAside();
-    // What a failed or interrupted run has left. A damaged generation may list more than is known.
+    // What a failed or interrupted run has left. A damaged or vanished generation may list more than is known.
     const listed = new Set(inventory.files().map(({ version }) => version));
-    if (lostGenerations === 0) for (const version of await folder.versions()) if (!listed.has(version)) await folder.remove(version);
+    if (lostGenerations + (await folder.vanished()).length === 0)
+      for (const version of await folder.versions()) if (!listed.has(version)) await folder.remove(version);
     const lostChunks = [...listed].filter((version) => !this.#present.has(version)).length;
-    return { names: [...next.keys()], bytes: totalBytes(entries), copiedBytes: this.#copiedBytes, failed, lostChunks, lostGenerations };
+    return {
+      names: [...next.keys()],
+      bytes: totalBytes(entries),
+      copiedBytes: this.#copiedBytes,
+      verifiedBytes: this.#verifiedBytes,
+      failed,
+      lostChunks,
+      lostGenerations,
+    };
   }
 
-  async #copyService(volumes: MeshVolumes['volumes'], earlier: ReadonlyMap<string, Entry[]>): Promise<Map<string, Entry[]>> {
+  async #copyService(volumes: MeshVolumes['volumes'], earlier: ReadonlyMap<string, Entry[]>, verifiesAll: boolean): Promise<Map<string, Entry[]>> {
     const copied = new Map<string, Entry[]>();
     let snapshot: string | undefined;
     // The holder keeps the snapshot only while it is read, so those volumes come first.
@@ -113,12 +125,12 @@ export class VolumeBackup {
       const etag = volume.kind === 'local' ? LOCAL : (snapshot ??= await this.#client.call('volumes.checkpoint', { volume: name }, patient(this.#context)));
       const before = earlier.get(name);
       const isCurrent = etag !== LOCAL && before?.every((entry) => entry.etag === etag && this.#present.has(entry.version)) === true;
-      copied.set(name, isCurrent ? before : await this.#copy(name, etag));
+      copied.set(name, isCurrent ? before : await this.#copy(name, etag, verifiesAll));
     }
     return copied;
   }
 
-  async #copy(name: string, etag: string): Promise<Entry[]> {
+  async #copy(name: string, etag: string, verifiesAll: boolean): Promise<Entry[]> {
     const archive = this.#client.stream('volumes.export', { volume: name, snapshot: etag === LOCAL ? undefined : etag }, { signal: this.#context.signal });
     const entries: Entry[] = [];
     for await (const chunk of chunksOf(withProgress(archive, this.#context, { bytes: 0 }))) {
@@ -127,6 +139,7 @@ export class VolumeBackup {
       if (!this.#present.has(entry.version) && !(await this.#isIntact(entry))) {
         await this.#folder.write(entry, [chunk]);
         this.#copiedBytes += chunk.length;
+        if (verifiesAll && !(await this.#isIntact(entry))) throw new Fault(errors['RN-BACKUP-002'], 'the disk damaged a file as it was written');
       }
       this.#present.add(entry.version);
     }
@@ -151,7 +164,10 @@ export class VolumeBackup {
   async #isIntact(entry: Entry): Promise<boolean> {
     this.#context.signal.throwIfAborted();
     return Array.fromAsync(this.#folder.read(entry)).then(
-      () => true,
+      () => {
+        this.#verifiedBytes += entry.size;
+        return true;
+      },
       (error: unknown) => (isFault(error, 'RN-OBJECT-008') ? false : Promise.reject(error)),
     );
   }

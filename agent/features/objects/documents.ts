@@ -15,6 +15,8 @@ const transfer = {
       pruned: z.array(z.int()).describe('generations that this run deleted'),
       damagedGenerations: z.array(z.int()),
       verifiedBytes: z.int(),
+      vanished: z.int().describe('generations whose files are gone although no run has deleted them'),
+      wasEmptied: z.boolean().describe('the folder held a backup at the last good run, and was found empty'),
       repaired: z.array(z.string()).describe('names whose damaged or missing file was copied again'),
       carried: z.array(z.string()).describe('names that are kept although the store has no record of them'),
       lost: z.array(z.string()).describe('names with an older version that cannot be repaired'),
