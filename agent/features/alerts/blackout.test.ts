@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { HOUR, MINUTE } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { findBlackout } from './blackout.ts';
 
 const NOW = Date.UTC(2026, 5, 1, 12);
-const node = (name, rest = {}) => ({ aid: name, name, liveness: 'up', capabilities: {}, ...rest });
+const node = (name, rest = {}) => ({ aid: name, name, liveness: 'up', capabilities: {}, conditions: [], ...rest });
 const run = (uptimeMs, rest = {}) => ({ report: { wall: NOW, uptimeMs, meshUptimeMs: uptimeMs, previousRun: { isClean: false, at: NOW - HOUR }, ...rest } });
 const find = (members, checks) => findBlackout(members, new Map(Object.entries(checks)))?.summary;
 const pis = [node('a'), node('b')];
@@ -18,6 +18,24 @@ test('crashes one after the other, a restart and a first start are none', () => 
   expect(find(pis, { a: run(MINUTE), b: run(2 * MINUTE, { meshUptimeMs: 9 * HOUR }) })).toBeUndefined();
   expect(find([node('a')], { a: run(MINUTE, { previousRun: { isClean: true, at: NOW - 2 * MINUTE } }) })).toBeUndefined();
   expect(find([node('a')], { a: run(MINUTE, { previousRun: null }) })).toBeUndefined();
+});
+
+test('a restart of all nodes is none although one of them was killed and another has a wrong clock', () => {
+  const stopped = (wall) => run(MINUTE, { wall, previousRun: { isClean: true, at: wall - 2 * MINUTE } });
+  expect(find([...pis, node('c')], { a: stopped(NOW + 100 * DAY), b: run(MINUTE), c: stopped(NOW) })).toBeUndefined();
+});
+
+test('the times are those of the majority', () => {
+  const ahead = run(2 * MINUTE, { wall: NOW + 100 * DAY, previousRun: { isClean: false, at: NOW + 99 * DAY } });
+  expect(find([...pis, node('c')], { a: ahead, b: run(MINUTE), c: run(MINUTE) })).toContain(
+    'after 2026-06-01 11:00:00Z, and a came back at 2026-06-01 11:58:00Z.',
+  );
+  expect(find(pis, { a: ahead, b: run(MINUTE) })).toMatch(/crashed, and a came back .* ago/);
+});
+
+test('the keys do not depend on which node seems to have started first', () => {
+  const keys = (a, b) => findBlackout(pis, new Map(Object.entries({ a: run(a), b: run(b) }))).keys;
+  expect(keys(MINUTE, MINUTE + 1)).toEqual(keys(MINUTE + 1, MINUTE));
 });
 
 test('a node that has not answered is waited for, and named if it stays offline', () => {

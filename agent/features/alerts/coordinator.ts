@@ -18,6 +18,7 @@ import { send } from './sender.ts';
 type Notification = ParsedInputOf<Rpc['alerts.publish']>;
 
 const idOf = ({ id, sequence }: Alert): string => `${id} ${String(sequence)}`;
+const notificationId = (source: string, key: string): string => hash('sha256', JSON.stringify([source, key])).slice(0, 12);
 
 export class Coordinator {
   readonly #platform: Platform;
@@ -30,7 +31,7 @@ export class Coordinator {
   /** By alert id, sequence and receiver: the deliveries that have failed here, with the e-mail recipients who have it already. */
   readonly #reached = new Map<string, readonly string[]>();
   #storeFailingSince: number | undefined;
-  #blackout: string | undefined;
+  #blackoutKeys: readonly string[] = [];
   #role: 'none' | 'leader' | 'deputy' = 'none';
   #running: Promise<void> = Promise.resolve();
   #waiting: Promise<void> | undefined;
@@ -73,7 +74,7 @@ export class Coordinator {
 
   #queue({ source, key, summary, severity }: Notification): OutputOf<Rpc['alerts.publish']> {
     const { settings, silences } = this.#store;
-    const id = hash('sha256', JSON.stringify([source, key])).slice(0, 12);
+    const id = notificationId(source, key);
     const now = this.#platform.clock.now().wall;
     const fresh = newAlert({ id, rule: source, state: 'notification', severity, summary, startedAt: now });
     const alert = queued(fresh, isSilenced(fresh, silences, now) ? [] : settings.receivers, now);
@@ -128,9 +129,11 @@ export class Coordinator {
 
   #reportBlackout(): void {
     const blackout = findBlackout(this.#platform.members.list(), this.#mesh.problems.checks);
-    if (blackout === undefined || blackout.key === this.#blackout) return;
-    this.#blackout = blackout.key;
-    this.#queue({ source: BLACKOUT_RULE, severity: 'critical', ...blackout });
+    const [key] = blackout?.keys ?? [];
+    if (blackout === undefined || key === undefined) return;
+    const isReported = blackout.keys.some((each) => this.#blackoutKeys.includes(each) || this.#store.get(notificationId(BLACKOUT_RULE, each)) !== undefined);
+    if (!isReported) this.#queue({ source: BLACKOUT_RULE, severity: 'critical', key, summary: blackout.summary });
+    this.#blackoutKeys = blackout.keys;
   }
 
   /** False for a short time while the quorum is in doubt. A full store or a leader that cannot write must not hold back alerts. */
