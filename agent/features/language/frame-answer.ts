@@ -2,6 +2,7 @@
 import { listOf, withLead } from '#agent/platform/answers.ts';
 import type { Answer, AnswerContext } from '#agent/platform/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
+import { withProblems } from './feature-problems.ts';
 import type { Fill, Said } from './fill-frame.ts';
 import type { CompiledFrame } from './frame-words.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast, ONLY_PRESENT } from './tense.ts';
@@ -26,7 +27,7 @@ export async function answerOfFrame(
   });
   const past = isAboutPast(said.utterance.words) ? rangeOf(IMPLIED_PERIOD, said.now) : undefined;
   frame.input(watched, said.now);
-  const answer = await frame.answer(output, watched, { ...context, past });
+  const answer = await withProblems(await frame.answer(output, watched, { ...context, past }), frame.method, context.api);
   const ignored = fills.filter(({ slot }) => !read.has(slot.name)).map(({ typed }) => `"${typed}"`);
   return withLead(
     answer,

@@ -13,7 +13,11 @@ const NO_REPORT = { hasKey: false, disk: '', usedBytes: 0, freeBytes: 0, written
 const totalsCache = new WeakMap<Unlocked, Pick<StoreStatus, 'objects' | 'bytes' | 'conflicts'> & { seq: number }>();
 
 /** The status without the sums that take a pass over all old versions. */
-type BasicStatus = Omit<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>;
+type BasicStatus = Omit<StoreStatus, keyof Freeable>;
+type Freeable = Pick<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>;
+
+const FREEABLE_VALID_MS = 10_000;
+const freeableCache = new WeakMap<Unlocked, Freeable & { at: number }>();
 
 export function emptyStatus(copies: number): StoreStatus {
   const unused = { versions: 0, bytes: 0 };
@@ -33,9 +37,27 @@ export function emptyStatus(copies: number): StoreStatus {
 }
 
 export function fullStatusOf(node: Unlocked): StoreStatus {
+  return { ...statusOf(node), ...freeableOf(node) };
+}
+
+function freeableOf(node: Unlocked): Freeable {
   const [{ old, uploads }, expired] = [node.catalog.usage(), node.trash.totals(false)];
   const oldVersions = { versions: old.versions + expired.versions, bytes: old.bytes + expired.bytes };
-  return { ...statusOf(node), oldVersions, purged: node.trash.totals(true), uploads };
+  return { oldVersions, purged: node.trash.totals(true), uploads };
+}
+
+/** Problems are read often, and these sums are slow. */
+export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
+  let cached = freeableCache.get(node);
+  if (cached === undefined || mono - cached.at > FREEABLE_VALID_MS) freeableCache.set(node, (cached = { at: mono, ...freeableOf(node) }));
+  return cached;
+}
+
+function spaceAdvice({ oldVersions, purged, uploads }: Freeable, unreferencedBytes: number): string {
+  const sizes = { 'old-versions': oldVersions.bytes, purged: purged.bytes, uploads: uploads.bytes, unreferenced: unreferencedBytes };
+  const [flag, bytes] = Object.entries(sizes).reduce((largest, each) => (each[1] > largest[1] ? each : largest));
+  const cure = bytes === 0 ? 'delete objects and prune their old versions' : `free the most with \`robonet store prune --${flag}\``;
+  return `See what uses the space with \`robonet store status\`, and ${cure}; or add a node or a disk.`;
 }
 
 export function statusOf(node: Unlocked): BasicStatus {
@@ -72,8 +94,8 @@ export function statusOf(node: Unlocked): BasicStatus {
   };
 }
 
-export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus, now: number): Problem[] {
-  const problems = nodes.flatMap((node) => diskProblems(node, now));
+export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus, now: number, freeable: () => Freeable): Problem[] {
+  const problems = nodes.flatMap((node) => diskProblems(node, now, () => spaceAdvice(freeable(), node.unreferencedBytes)));
   if (unavailable > 0)
     problems.push({
       code: 'OBJECT_REDUNDANCY',
@@ -123,16 +145,11 @@ export function indexProblem(waitingFor: readonly string[], isWorking: boolean):
   return { code: 'OBJECT_INDEX', severity: 'critical', text: `${text}; no node has a complete copy`, next };
 }
 
-function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: NodeStatus, now: number): Problem[] {
+function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: NodeStatus, now: number, advice: () => string): Problem[] {
   const problems: Problem[] = [];
   const add = (severity: Problem['severity'], text: string, next: string): number =>
     problems.push({ code: 'OBJECT_DISK', subject: name, severity, text, next });
-  if (state === 'full' || state === 'overfull')
-    add(
-      'warning',
-      `${name} is full and takes no more stored data`,
-      'See what uses the space with `robonet store status`, and free some with `robonet store prune --old-versions`; or add a node or a disk.',
-    );
+  if (state === 'full' || state === 'overfull') add('warning', `${name} is full and takes no more stored data`, advice());
   if (state === 'read-only') add('warning', `${name} cannot write to ${disk}; its data is copied to other nodes`, 'Check or replace the disk.');
   if (state === 'budget')
     add(

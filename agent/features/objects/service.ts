@@ -16,7 +16,7 @@ import { planRevert, revert, withoutPurged } from './engine/revert.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import type { Author } from './engine/writer.ts';
 import { Freeing } from './freeing.ts';
-import { emptyStatus, fullStatusOf, indexProblem, metricsOf, problemsOf, statusOf, unreachable } from './health.ts';
+import { emptyStatus, fullStatusOf, indexProblem, metricsOf, problemsOf, recentFreeableOf, statusOf, unreachable } from './health.ts';
 import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Mover } from './move.ts';
@@ -280,7 +280,8 @@ export function start(platform: Platform): Service<'objects'> {
     problems: () => {
       if (lifecycle.engine === undefined) return [];
       const { node, startedAt } = lifecycle.engine;
-      if (node.isComplete) return node.unlocked === undefined ? [] : problemsOf(statusOf(node.unlocked), clock.now().wall);
+      const [{ unlocked }, { wall, mono }] = [node, clock.now()];
+      if (node.isComplete) return unlocked === undefined ? [] : problemsOf(statusOf(unlocked), wall, () => recentFreeableOf(unlocked, mono));
       return clock.now().mono - startedAt < REBUILD_QUIET_MS ? [] : [indexProblem(unreachable(platform, node), !node.isRebuildStuck)];
     },
     overview: () => {

@@ -36,6 +36,7 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
   ]);
   const columns = [{ heading: 'NODE' }, { heading: 'STATE' }, right('USED'), right('FREE'), right('WRITTEN TODAY'), { heading: 'KEY' }, right('DAMAGED')];
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
+  if (nodes.some(({ state }) => state === 'offline')) output.note('the store of a node is also offline without its data disk; `robonet status` has the cause');
 }
 
 /** What uses space besides the current objects, each with the command that frees it. An older agent reports none of it. */

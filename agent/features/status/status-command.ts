@@ -67,6 +67,14 @@ function problemLines({ problems, unchecked = [], nodes }: Omit<StatusAnswer, 'u
   return unknown === null ? lines : [...lines, paint.dim(printable(unknown))];
 }
 
+/** A node is not "ok" while the verdict has a problem on it. An older agent does not say where its problems are. */
+function healthWords(node: StatusAnswer['self'], { problems }: StatusAnswer, { palette }: Output): string {
+  const worst = problems.find(({ severity, nodes }) => severity !== 'notice' && (nodes as readonly string[] | undefined)?.includes(node.name) === true);
+  if (worst === undefined || !(node.self || node.liveness === 'up') || node.conditions.some(({ until }) => until === null))
+    return conditionWords(node, palette);
+  return (worst.severity === 'critical' ? palette.bad : palette.warn)(printable(worst.code.toLowerCase().replaceAll('_', ' ')));
+}
+
 function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
   const now = Date.now();
   const rows = status.nodes.map((node) => [
@@ -75,7 +83,7 @@ function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
     roleWords(node),
     trustWords(node),
     node.self ? '-' : printable(node.address ?? '-'),
-    conditionWords(node, output.palette),
+    healthWords(node, status, output),
   ]);
   return renderTable(
     ['NAME', 'ONLINE', 'ROLE', 'TRUST', 'ADDRESS', 'CONDITION'].map((heading) => ({ heading })),
@@ -86,7 +94,8 @@ function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
 
 /** `robonet nodes`. */
 export async function showNodes(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const status = await clientFor(invocation).call('status', {}, { signal });
+  const client = clientFor(invocation);
+  const status = await (output.json ? client.call('status', {}, { signal }) : readCheckedStatus(client, signal));
   output.document('nodes', { mesh: status.mesh, nodes: status.nodes, closed: status.closed, barred: status.barred });
   const now = Date.now();
   const rows = status.nodes.map((node) => [
@@ -97,7 +106,7 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
     trustWords(node),
     rttWords(node),
     machineWords(node),
-    conditionWords(node, output.palette),
+    healthWords(node, status, output),
   ]);
   output.line(
     ...renderTable(

@@ -105,8 +105,7 @@ export class Cluster {
     });
     const message = `the write needs ${needed} ${needed === 1 ? 'node' : 'nodes'}, and ${able.length} can take it: ${reasons.join(', ')}`;
     // Not even a single copy can be stored, so --accept-risk would not help.
-    const next =
-      'Check the nodes with `robonet store status`. If they are full, free space with `robonet store prune --old-versions`, or add a node or a disk.';
+    const next = 'Check the nodes with `robonet store status`. If they are full, it lists what `robonet store prune` can free; or add a node or a disk.';
     return new Fault(errors['RN-OBJECT-002'], message, { ...(effect !== undefined && { effect }), ...(able.length === 0 && { next }) });
   }
 

@@ -100,5 +100,12 @@ export const errors = defineErrors({
 });
 
 export function notFound(name: string, version?: string): Fault {
-  return new Fault(errors['RN-OBJECT-001'], version === undefined ? `there is no object "${name}"` : `"${name}" has no content with version ${version}`);
+  if (version === undefined) return new Fault(errors['RN-OBJECT-001'], `there is no object "${name}"`);
+  return new Fault(
+    errors['RN-OBJECT-001'],
+    `"${name}" has no content with version ${version}; if that was pruned, purged or has expired, a backup may have it`,
+    {
+      next: 'List its versions with `robonet store versions NAME`, or run `robonet store restore NAME --from FOLDER --as-of TIME`.',
+    },
+  );
 }
