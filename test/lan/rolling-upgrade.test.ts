@@ -1,5 +1,6 @@
 /**
- * Upgrades a running mesh of the last release node by node, with one rollback.
+ * Upgrades a running mesh of b7fa499 node by node, with one rollback. That release has no services, and they need the finalized mesh
+ * version, so a repeatable task runs throughout instead. It restarts once, with the agent of its own node.
  * With ROBONET_RECORD_STATE=1 it also writes the fixtures that journeys/upgrade.test.ts opens.
  */
 import { copyFile, writeFile } from 'node:fs/promises';
@@ -14,6 +15,7 @@ import { fillLogToSnapshot, PORTABLE_CONFIG, RELEASED_STATE, releasedProgram, st
 import { Publisher } from './stage/releases.ts';
 
 const PATIENT = { timeout: 90_000, interval: 500 };
+const LONG_TASK = ['sleep', '3000'];
 const members = () => ['laptop', 'attic', 'shed'].map((name) => lan.host(name));
 
 allowOlderDocuments();
@@ -64,6 +66,8 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
     await expectHealthy(members());
   };
   const [data, trustBefore] = [await storedData(laptop), await trust()];
+  const task = (await attic.check(['robonet', 'run', '--detach', '--repeatable', '--on', 'attic', '--', ...LONG_TASK])).trim();
+  const firstPid = await runningTask(task, 1);
 
   await update(laptop);
   // Both releases must compute the same snapshot, and the old one must open the one that the new one wrote.
@@ -73,11 +77,15 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
   const kept = { ...data, tasks: expect.arrayContaining(data.tasks) };
   await update(laptop, ['--rollback']);
   expect(await storedData(laptop)).toMatchObject(kept);
+  expect(await runningTask(task, 1)).toBe(firstPid);
 
-  for (const host of [attic, shed, laptop]) await update(host);
+  await update(attic);
+  const secondPid = await runningTask(task, 2);
+  for (const host of [shed, laptop]) await update(host);
   expect(await robonetOk(shed, ['update', '--finalize'])).toMatchObject({ from: 1, to: 2 });
   for (const host of members()) await expect.poll(async () => (await statusOf(host)).mesh?.version, PATIENT).toBe(2);
   expect((await robonetRefused(attic, ['update', '--rollback'])).message).toContain('mesh version');
+  expect(await runningTask(task, 2)).toBe(secondPid);
 
   expect(await storedData(laptop)).toMatchObject(kept);
   for (const [at, after] of (await trust()).entries()) {
@@ -85,6 +93,7 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
     expect(after.score).toBeGreaterThanOrEqual(trustBefore[at].score);
   }
   for (const host of members()) expect((await eventsOf(host)).filter(({ severity }) => severity === 'critical')).toEqual([]);
+  await robonetOk(attic, ['task', 'cancel', task]);
 });
 
 test('the last release still federates with the upgraded mesh, and is told to upgrade when it tries to join', async () => {
@@ -94,6 +103,16 @@ test('the last release still federates with the upgraded mesh, and is told to up
   const refusal = await robonetRefused(hill, ['join', '--token-file', '-'], { stdin: await invite(laptop) });
   expect(refusal).toMatchObject({ code: 'RN-MESH-015', message: expect.stringContaining('upgrade the older agent') });
 });
+
+/** Waits until attic runs this attempt of the long task in exactly one process, and returns its pid. */
+async function runningTask(id: string, attempt: number): Promise<number> {
+  const attic = lan.host('attic');
+  const view = async () => (await robonetOk(attic, ['tasks'])).tasks.find((task) => task.id === id);
+  const processes = async () => (await attic.processes()).filter(({ command }) => command === LONG_TASK.join(' '));
+  await expect.poll(view, PATIENT).toMatchObject({ state: 'running', attempt });
+  await expect.poll(processes, PATIENT).toHaveLength(1);
+  return (await processes())[0].pid;
+}
 
 async function trust() {
   return (await Promise.all(members().map(nodesOf))).flat().flatMap((node) => node.trust ?? []);

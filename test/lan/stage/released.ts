@@ -67,6 +67,8 @@ export async function fillLogToSnapshot(leader: Host): Promise<void> {
 export async function storedData(host: Host) {
   const { mesh, self, nodes, degraded } = await statusOf(host);
   const { tasks } = await robonetOk<{ tasks: Row[] }>(host, ['tasks']);
+  // `robonet task` would wait for a task that still runs.
+  const finished = tasks.filter(({ exitCode }) => exitCode !== null);
   const { schedules } = await robonetOk<{ schedules: Row[] }>(host, ['schedule']);
   const { invitations } = await robonetOk<{ invitations: Row[] }>(host, ['invite', 'list']);
   const federation = await robonetOk<{ self: Row; sites: Row[] }>(host, ['federation']);
@@ -77,7 +79,7 @@ export async function storedData(host: Host) {
     members: nodes.map(({ name, aid, joinedAt }) => ({ name, aid, joinedAt })),
     invitations: invitations.filter(({ label }) => label !== null),
     tasks: await Promise.all(
-      tasks.map(async ({ id, command, exitCode }) => ({ id, command, exitCode, output: await host.check(['robonet', 'task', String(id)]) })),
+      finished.map(async ({ id, command, exitCode }) => ({ id, command, exitCode, output: await host.check(['robonet', 'task', String(id)]) })),
     ),
     schedules: schedules.map(({ id, sentence }) => ({ id, sentence })),
     sites: [federation.self, ...federation.sites].map(({ name, fingerprint }) => ({ name, fingerprint })),
