@@ -32,9 +32,9 @@ export async function runAgent(features: readonly Feature[], invocation: Invocat
 }
 
 async function tell(error: unknown, runDirectory: string, invocation: Invocation, { env, signal }: VerbContext): Promise<void> {
-  const { tellTrouble } = await import('#agent/features/onboarding/trouble.ts');
+  const { showStartFailure } = await import('#agent/features/onboarding/start-failure.ts');
   const log = createLog({ threshold: 'notice', env, isTerminal: process.stderr.isTTY });
-  await tellTrouble({ error, runDirectory, facts: absolute(invocation.text('facts')) ?? null, log, signal });
+  await showStartFailure({ error, runDirectory, facts: absolute(invocation.text('facts')) ?? null, log, signal });
 }
 
 async function runUntilStopped(features: readonly Feature[], invocation: Invocation, { env, signal }: VerbContext, runDirectory: string): Promise<ExitCode> {

@@ -28,12 +28,12 @@ import {
 import { lesserRole, type Role } from './roles.ts';
 
 /** How the machine connects: HELLO's mode 0, 1 or 2. */
-export type Approach = { readonly kind: 'member' } | { readonly kind: 'token'; readonly tokenId: Uint8Array } | { readonly kind: 'request' };
+export type ConnectionMode = { readonly kind: 'member' } | { readonly kind: 'token'; readonly tokenId: Uint8Array } | { readonly kind: 'request' };
 
 /** A machine that the handshake has authenticated. */
 export interface Applicant {
   readonly established: Established;
-  readonly approach: Approach;
+  readonly approach: ConnectionMode;
   /** First 8 bytes of the mesh that it wants; null or zeros for whichever. */
   readonly meshTag: Uint8Array | null;
   /** What its host is called. */
@@ -45,7 +45,7 @@ export interface Applicant {
 }
 
 /** The voter's state for the decision. */
-export interface Circumstances {
+export interface AdmissionState {
   readonly registry: Registry;
   readonly lobby: Lobby;
   readonly now: Instant;
@@ -97,8 +97,8 @@ export type AdmissionDecision =
   | Refused;
 
 /** Judge an applicant. */
-export function decideAdmission(applicant: Applicant, circumstances: Circumstances): AdmissionDecision {
-  const { registry } = circumstances;
+export function decideAdmission(applicant: Applicant, state: AdmissionState): AdmissionDecision {
+  const { registry } = state;
   const { established, approach } = applicant;
   const { aid } = established;
   const fingerprint = fingerprintOf(aid);
@@ -118,7 +118,7 @@ export function decideAdmission(applicant: Applicant, circumstances: Circumstanc
     return refuse('NOT_PERMITTED', `the mesh has ${registry.members.size} members; ${LIMITS.membersMax} are allowed`);
   if (approach.kind === 'member') return refuse('NOT_PERMITTED', `${fingerprint} is not a member; it must join first`);
   if (registry.admission === 'closed') return refuse('NOT_PERMITTED', 'the mesh is closed: it admits no new machines');
-  return approach.kind === 'token' ? byToken(applicant, approach.tokenId, circumstances) : byRequest(applicant, circumstances);
+  return approach.kind === 'token' ? byToken(applicant, approach.tokenId, state) : byRequest(applicant, state);
 }
 
 /** Sign what was decided; the result is proposed to the ledger. */
@@ -139,15 +139,15 @@ export function judgeTokenNumber(registry: Registry, tokenId: Uint8Array, wall: 
   return { kind: 'go', token };
 }
 
-function byToken(applicant: Applicant, tokenId: Uint8Array, circumstances: Circumstances): AdmissionDecision {
-  const { registry, now } = circumstances;
+function byToken(applicant: Applicant, tokenId: Uint8Array, state: AdmissionState): AdmissionDecision {
+  const { registry, now } = state;
   const judged = judgeTokenNumber(registry, tokenId, now.wall);
   if (judged.kind === 'refuse') return judged;
   const { token } = judged;
   if (tokenStanding(token, now.wall) === 'used') {
     return {
       ...refuse('TOKEN_USED', `invitation ${token.text} was used by ${token.usedBy.map(fingerprintOf).join(', ')}`),
-      alarm: reuseAlarm(token, applicant.established.aid, circumstances),
+      alarm: reuseAlarm(token, applicant.established.aid, state),
     };
   }
   if (token.hardware !== null && token.hardware !== applicant.hardware) {
@@ -159,7 +159,7 @@ function byToken(applicant: Applicant, tokenId: Uint8Array, circumstances: Circu
   return admit(applicant, registry, lesserRole(applicant.role, token.role), { kind: 'token', tokenId: token.tokenId });
 }
 
-function byRequest(applicant: Applicant, { registry, lobby, now }: Circumstances): AdmissionDecision {
+function byRequest(applicant: Applicant, { registry, lobby, now }: AdmissionState): AdmissionDecision {
   switch (registry.admission) {
     case 'open':
       return admit(applicant, registry, 'quarantine', { kind: 'open' });
@@ -185,7 +185,7 @@ function admit({ established, name }: Applicant, registry: Registry, role: Role,
 }
 
 // With a multi-use token, an excess use does not show which user stole it.
-function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: Circumstances): TokenAlarm | null {
+function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: AdmissionState): TokenAlarm | null {
   const [first] = token.usedBy;
   if (first === undefined || token.uses !== 1) return null;
   const member = memberOf(registry, first);

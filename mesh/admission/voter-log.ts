@@ -42,11 +42,11 @@ export class VoterLog {
 
   /** Like {@link keyFor}, but also accepts a repair. For reading a complete log (C-55). */
   keyInWhole(entry: Entry): Uint8Array | undefined {
-    return entry.kind === REPAIR_KIND ? this.#heirOf(entry)?.signKey : this.keyFor(entry);
+    return entry.kind === REPAIR_KIND ? this.#repairSignerOf(entry)?.signKey : this.keyFor(entry);
   }
 
   /** The signer of a repair, if its keys continue the known ones or those in its membership record. */
-  #heirOf({ body, voter }: Entry): Established | undefined {
+  #repairSignerOf({ body, voter }: Entry): Established | undefined {
     const repair = openRepair(this.#crypto, body);
     if (repair === undefined || !bytesEqual(repair.heir.aid, voter)) return undefined;
     const known = (aid: Aid): Established | undefined => this.#logs.get(aidText(aid)) ?? this.#former.get(aidText(aid));
@@ -58,7 +58,7 @@ export class VoterLog {
   }
 
   #tookRepair(entry: Entry): void {
-    const heir = this.#heirOf(entry);
+    const heir = this.#repairSignerOf(entry);
     if (heir === undefined) return;
     for (const [text, log] of this.#logs) this.#former.set(text, log);
     this.#logs.clear();

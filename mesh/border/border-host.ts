@@ -21,7 +21,7 @@ import { MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 
 /** The border's handlers for connection events. */
-export interface LineKeeper {
+export interface ConnectionHandlers {
   onOpen(session: SessionHandle): void;
   onMessage(session: SessionHandle, message: SessionMessage): void;
   onViolation(session: SessionHandle, why: string): void;
@@ -53,16 +53,16 @@ export class BorderHost implements SessionHost {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
   readonly self: LocalIdentity;
-  readonly #keeper: LineKeeper;
+  readonly #handlers: ConnectionHandlers;
   readonly #handshakes = new HandshakeMemory();
   /** The wall clock, for replay reports. */
   now: Millis = 0;
 
-  constructor(crypto: CryptoPort, entropy: Entropy, keeper: LineKeeper) {
+  constructor(crypto: CryptoPort, entropy: Entropy, keeper: ConnectionHandlers) {
     this.crypto = crypto;
     this.entropy = entropy;
     this.self = passingIdentity(crypto, entropy);
-    this.#keeper = keeper;
+    this.#handlers = keeper;
   }
 
   onHello(_: SessionHandle, { mode }: Hello): HelloVerdict {
@@ -76,7 +76,7 @@ export class BorderHost implements SessionHost {
   }
 
   maySpendHandshake(session: SessionHandle): boolean {
-    return this.#keeper.maySpend(session);
+    return this.#handlers.maySpend(session);
   }
 
   beganHandshake(once: Uint8Array): void {
@@ -118,19 +118,19 @@ export class BorderHost implements SessionHost {
   }
 
   onOpen(session: SessionHandle): void {
-    this.#keeper.onOpen(session);
+    this.#handlers.onOpen(session);
   }
 
   onMessage(session: SessionHandle, message: SessionMessage): void {
-    this.#keeper.onMessage(session, message);
+    this.#handlers.onMessage(session, message);
   }
 
   onCall(session: SessionHandle, call: ReqInPlace, record: Uint8Array): void {
-    this.#keeper.onMessage(session, reqOf(call, record));
+    this.#handlers.onMessage(session, reqOf(call, record));
   }
 
   onAnswer(session: SessionHandle, answer: ResInPlace, record: Uint8Array): void {
-    this.#keeper.onMessage(session, resOf(answer, record));
+    this.#handlers.onMessage(session, resOf(answer, record));
   }
 
   onFrame(): void {
@@ -138,7 +138,7 @@ export class BorderHost implements SessionHost {
   }
 
   onViolation(session: SessionHandle, _: RefusalCode, why: string): void {
-    this.#keeper.onViolation(session, why);
+    this.#handlers.onViolation(session, why);
   }
 
   onTooLarge(): void {
@@ -146,7 +146,7 @@ export class BorderHost implements SessionHost {
   }
 
   onEnded(session: SessionHandle, ending: Ending): void {
-    this.#keeper.onEnded(session, ending);
+    this.#handlers.onEnded(session, ending);
   }
 
   // Nothing of a member is known or shown here.

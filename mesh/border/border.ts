@@ -14,26 +14,26 @@ import { LEVEL_RATES } from '#mesh/session/limits.ts';
 import { Session } from '#mesh/session/session.ts';
 import { scoreNumber } from '#mesh/trust/score.ts';
 import type { SessionMessage } from '#mesh/wire/message.ts';
-import { BorderHost, FIRST_RATE, type LineKeeper } from './border-host.ts';
+import { BorderHost, FIRST_RATE, type ConnectionHandlers } from './border-host.ts';
 import { BorderCore, type BorderOptions } from './core.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
-import { Line } from './line.ts';
-import { Meetings } from './meeting.ts';
+import { SiteConnection } from './site-connection.ts';
+import { Authenticator } from './authenticator.ts';
 import { Neighbour } from './neighbour.ts';
-import { Post } from './post.ts';
+import { MessageTransfer } from './message-transfer.ts';
 import type { Applicant, BorderEffects, BorderInput, Home, SiteReading } from './step.ts';
-import { Telling } from './telling.ts';
+import { Announcer } from './announcer.ts';
 
 /** Two connections that open within this time count as a simultaneous dial. */
 const SIMULTANEOUS_MS: Millis = 5_000;
 
-export class Border implements LineKeeper {
+export class Border implements ConnectionHandlers {
   readonly #core: BorderCore;
   readonly #host: BorderHost;
   readonly #gate: ConnectionGate;
-  readonly #meetings: Meetings;
-  readonly #post: Post;
-  readonly #telling: Telling;
+  readonly #authenticator: Authenticator;
+  readonly #transfer: MessageTransfer;
+  readonly #announcer: Announcer;
   readonly #dials = new Map<number, AidText>();
   #nextDial = -1;
 
@@ -41,9 +41,9 @@ export class Border implements LineKeeper {
     this.#core = new BorderCore(options, now);
     this.#host = new BorderHost(options.crypto, options.entropy, this);
     this.#gate = new ConnectionGate(options.handshakesPerSecond, now.mono);
-    this.#meetings = new Meetings(this.#core, this.#host.self.aid, (line, neighbour) => this.#up(line, neighbour));
-    this.#post = new Post(this.#core);
-    this.#telling = new Telling(this.#core);
+    this.#authenticator = new Authenticator(this.#core, this.#host.self.aid, (line, neighbour) => this.#up(line, neighbour));
+    this.#transfer = new MessageTransfer(this.#core);
+    this.#announcer = new Announcer(this.#core);
   }
 
   /** Handles one input. Perform the effects in the order of their fields. */
@@ -73,7 +73,7 @@ export class Border implements LineKeeper {
       case 'home':
         return this.#onHome(input.home);
       case 'stood':
-        return this.#meetings.onStood(input.connection, input.words);
+        return this.#authenticator.onStood(input.connection, input.words);
       case 'tick':
         return this.#onTick();
     }
@@ -95,12 +95,12 @@ export class Border implements LineKeeper {
 
   /** Meshes that want to federate, the newest first. */
   applicants(): readonly Applicant[] {
-    return [...this.#meetings.applicants.values()].toReversed();
+    return [...this.#authenticator.applicants.values()].toReversed();
   }
 
   /** The sites on the way to a mesh, this one first; undefined where none is known. */
   wayTo(target: Aid): readonly Aid[] | undefined {
-    return this.#telling.wayTo(target);
+    return this.#announcer.wayTo(target);
   }
 
   #onAccepted(id: number, remote: Address): void {
@@ -114,7 +114,7 @@ export class Border implements LineKeeper {
   #open(id: number, remote: Address, wanted: AidText | null): void {
     const { lines, now, entropy } = this.#core;
     const options = { id, initiator: this.#dials.delete(id), remote, mode: 2, tokenId: null, psk: null, rates: LEVEL_RATES } as const;
-    lines.set(id, new Line(new Session(this.#host, options, now.mono), wanted, entropy(32), now.mono));
+    lines.set(id, new SiteConnection(new Session(this.#host, options, now.mono), wanted, entropy(32), now.mono));
   }
 
   #onDialFailed(id: number, why: string): void {
@@ -161,7 +161,7 @@ export class Border implements LineKeeper {
     // Apply the rate from this side's ACCEPT now, because the peer may send before its proof is read.
     line?.session.setLevel(FIRST_RATE, LIMITS.payloadBytesMax, this.#core.now.mono);
     if (!initiator) this.#gate.opened({ source, machine: source });
-    else if (line !== undefined) this.#meetings.begin(line);
+    else if (line !== undefined) this.#authenticator.begin(line);
   }
 
   onViolation({ id }: SessionHandle, why: string): void {
@@ -182,7 +182,7 @@ export class Border implements LineKeeper {
     else if (wasDialled && neighbour.line === null) neighbour.failed(code === 'SHUTDOWN' ? neighbour.why : why, (ms) => this.#core.soon(ms));
   }
 
-  #up(line: Line, neighbour: Neighbour): void {
+  #up(line: SiteConnection, neighbour: Neighbour): void {
     const former = neighbour.line;
     if (former !== null && this.#keeps(former, line, neighbour)) return this.#core.turnAway(line.session, 'DUP_CONN', 'the other connection is kept');
     line.site = neighbour.site.text;
@@ -190,12 +190,12 @@ export class Border implements LineKeeper {
     if (former === null) this.#core.event('SITE_UP', 'notice', `${neighbour.site.name} is connected`, neighbour);
     else this.#core.turnAway(former.session, 'DUP_CONN', 'replaced by a newer connection');
     this.#core.rate(neighbour);
-    this.#post.work(neighbour);
-    this.#telling.tell(neighbour);
+    this.#transfer.work(neighbour);
+    this.#announcer.announce(neighbour);
   }
 
   /** A newer connection wins, because its site has just been proved. After a simultaneous dial, the one from the lower site wins. */
-  #keeps(former: Line, line: Line, { site }: Neighbour): boolean {
+  #keeps(former: SiteConnection, line: SiteConnection, { site }: Neighbour): boolean {
     const { own, now } = this.#core;
     const atOnce = former.session.initiator !== line.session.initiator && now.mono - former.openedAt < SIMULTANEOUS_MS;
     return atOnce && own !== null && former.session.initiator === aidText(own) < site.text;
@@ -205,7 +205,7 @@ export class Border implements LineKeeper {
   #down(neighbour: Neighbour, why: string | null): void {
     neighbour.closed(why, this.#core.now.mono, why === null ? this.#core.now.mono : this.#core.soon(LIMITS.redialMsMin));
     if (why !== null) this.#core.event('SITE_DOWN', 'notice', `the connection to ${neighbour.site.name} is down: ${why}`, neighbour);
-    this.#telling.tellAll();
+    this.#announcer.announceAll();
   }
 
   onMessage({ id }: SessionHandle, message: SessionMessage): void {
@@ -221,8 +221,8 @@ export class Border implements LineKeeper {
         return this.#onAnswer(line, neighbour, message.id, message.body);
       case 'err': {
         const method = line.answered(message.id);
-        if (neighbour === undefined) this.#meetings.onRefused(line, message.code);
-        else if (method === 'site.mail') this.#post.onBusy(neighbour);
+        if (neighbour === undefined) this.#authenticator.onRefused(line, message.code);
+        else if (method === 'site.mail') this.#transfer.onBusy(neighbour);
         return;
       }
       case 'ping':
@@ -237,21 +237,21 @@ export class Border implements LineKeeper {
     }
   }
 
-  #onCall(line: Line, neighbour: Neighbour | undefined, id: number, method: string, body: Uint8Array): void {
-    if (method === 'site.meet') return this.#meetings.onMeet(line, id, body);
-    if (method === 'site.prove') return this.#meetings.onProve(line, id, body);
+  #onCall(line: SiteConnection, neighbour: Neighbour | undefined, id: number, method: string, body: Uint8Array): void {
+    if (method === 'site.meet') return this.#authenticator.onMeet(line, id, body);
+    if (method === 'site.prove') return this.#authenticator.onProve(line, id, body);
     if (neighbour === undefined) return this.#core.misbehaved(line, `${method} before it has shown who it is`);
-    if (method === 'site.mail') return this.#post.onMail(line, neighbour, id, body);
-    if (method === 'site.news') return this.#telling.onNews(line, neighbour, id, body);
+    if (method === 'site.mail') return this.#transfer.onMail(line, neighbour, id, body);
+    if (method === 'site.news') return this.#announcer.onNews(line, neighbour, id, body);
     line.refuse(id, 'not-here');
   }
 
-  #onAnswer(line: Line, neighbour: Neighbour | undefined, id: number, body: Uint8Array): void {
+  #onAnswer(line: SiteConnection, neighbour: Neighbour | undefined, id: number, body: Uint8Array): void {
     const method = line.answered(id);
-    if (method === 'site.meet') this.#meetings.onChallenge(line, body);
-    else if (method === 'site.prove') this.#meetings.onProof(line, body);
+    if (method === 'site.meet') this.#authenticator.onChallenge(line, body);
+    else if (method === 'site.prove') this.#authenticator.onProof(line, body);
     else if (method === undefined || neighbour === undefined) this.#core.misbehaved(line, 'an answer to nothing');
-    else if (method === 'site.mail') this.#post.onRead(line, neighbour, body);
+    else if (method === 'site.mail') this.#transfer.onRead(line, neighbour, body);
   }
 
   #onHome(home: Home | null): void {
@@ -261,10 +261,10 @@ export class Border implements LineKeeper {
       for (const { session } of lines.values()) session.close('SHUTDOWN');
       neighbours.clear();
       this.#dials.clear();
-      return this.#meetings.applicants.clear();
+      return this.#authenticator.applicants.clear();
     }
     for (const [text, site] of home.sites.known) {
-      this.#meetings.applicants.delete(text);
+      this.#authenticator.applicants.delete(text);
       const neighbour = neighbours.get(text);
       if (neighbour === undefined) neighbours.set(text, new Neighbour(site, home.profile, now.mono));
       else neighbour.follow(site, now.mono);
@@ -274,8 +274,8 @@ export class Border implements LineKeeper {
       neighbours.delete(text);
       line?.session.close('LEAVE');
     }
-    for (const neighbour of neighbours.values()) this.#post.work(neighbour);
-    this.#telling.tellAll();
+    for (const neighbour of neighbours.values()) this.#transfer.work(neighbour);
+    this.#announcer.announceAll();
     this.#dialDue();
   }
 
@@ -295,13 +295,13 @@ export class Border implements LineKeeper {
       const hasChanged = neighbour.advance(mono);
       if (hasChanged) this.#core.rate(neighbour);
       if (hasChanged || mono >= neighbour.trustAt) this.#core.writeTrust(neighbour);
-      this.#post.tick(neighbour, mono);
-      if (mono >= neighbour.newsAt) this.#telling.tell(neighbour);
+      this.#transfer.tick(neighbour, mono);
+      if (mono >= neighbour.newsAt) this.#announcer.announce(neighbour);
     }
     this.#dialDue();
   }
 
-  #tickLine(line: Line, mono: Millis): void {
+  #tickLine(line: SiteConnection, mono: Millis): void {
     const { session } = line;
     session.tick(mono);
     const due = line.due(mono);

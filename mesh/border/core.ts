@@ -10,7 +10,7 @@ import { foldHistory } from '#mesh/trust/history.ts';
 import { encodeHistory } from '#mesh/trust/history-codec.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
-import type { Line } from './line.ts';
+import type { SiteConnection } from './site-connection.ts';
 import type { Neighbour } from './neighbour.ts';
 import type { BorderEffects, BorderEvent, Home } from './step.ts';
 
@@ -27,7 +27,7 @@ export class BorderCore {
   readonly crypto: CryptoPort;
   readonly entropy: Entropy;
   readonly rng: Rng;
-  readonly lines = new Map<number, Line>();
+  readonly lines = new Map<number, SiteConnection>();
   readonly neighbours = new Map<AidText, Neighbour>();
   home: Home | null = null;
   now: Instant;
@@ -57,7 +57,7 @@ export class BorderCore {
   }
 
   /** A connection's site once it is proved; before that, the site that was dialled. */
-  siteOf(line: Line): Neighbour | undefined {
+  siteOf(line: SiteConnection): Neighbour | undefined {
     return this.neighbours.get(line.site ?? line.wanted ?? '');
   }
 
@@ -71,12 +71,12 @@ export class BorderCore {
   }
 
   /** Penalizes the site for an authenticated violation, and closes the connection. */
-  misbehaved(line: Line, why: string): void {
+  misbehaved(line: SiteConnection, why: string): void {
     this.charge(line, why);
     this.turnAway(line.session, 'NOT_PERMITTED', why);
   }
 
-  charge({ site }: Line, why: string): void {
+  charge({ site }: SiteConnection, why: string): void {
     const neighbour = site === null ? undefined : this.neighbours.get(site);
     if (neighbour === undefined) return;
     neighbour.advance(this.now.mono);

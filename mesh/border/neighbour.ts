@@ -15,7 +15,7 @@ import { decodeHistory } from '#mesh/trust/history-codec.ts';
 import { PeerTrust } from '#mesh/trust/peer-trust.ts';
 import type { TrustProfile } from '#mesh/trust/profiles.ts';
 import { SlotMeter } from '#mesh/trust/slot-meter.ts';
-import type { Line } from './line.ts';
+import type { SiteConnection } from './site-connection.ts';
 import type { Mail } from './messages.ts';
 import type { SiteNews } from './news.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
@@ -38,7 +38,7 @@ export class Neighbour {
   readonly trust: PeerTrust;
   readonly meter: SlotMeter;
   /** The mutually authenticated connection. */
-  line: Line | null = null;
+  line: SiteConnection | null = null;
   /** The id of the connection being dialled. */
   dialling: number | null = null;
   dialAt: Millis;
@@ -59,8 +59,8 @@ export class Neighbour {
   readonly room: TokenBucket;
   news: readonly SiteNews[] = [];
   /** The digest and time of the last announcement sent to it, and when the next is due. */
-  told = '';
-  toldAt: Millis = 0;
+  announced = '';
+  announcedAt: Millis = 0;
   newsAt: Millis = NEVER;
   differs = false;
 
@@ -91,12 +91,12 @@ export class Neighbour {
   }
 
   /** Records an authenticated connection. */
-  opened(line: Line, now: Millis): void {
+  opened(line: SiteConnection, now: Millis): void {
     this.advance(now);
     this.meter.setLinked(true);
     if (this.line === null) this.since = now;
     if (this.dialling === line.session.id) this.dialling = null;
-    Object.assign(this, { line, why: null, failures: 0, theirs: null, mailUntil: NEVER, owed: null, told: '', toldAt: now - LIMITS.newsMsMin });
+    Object.assign(this, { line, why: null, failures: 0, theirs: null, mailUntil: NEVER, owed: null, announced: '', announcedAt: now - LIMITS.newsMsMin });
   }
 
   /** Records a closed connection. `why` is null for a renewal. */

@@ -7,7 +7,7 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { Statement } from './statement-log.ts';
 
 /** An incarnation and its nonce. */
-export interface Life {
+export interface Incarnation {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
 }
@@ -22,34 +22,34 @@ type Place = Pick<Statement, 'incarnation' | 'nonce' | 'number'>;
 export type Recognition = 'known' | 'news' | 'old' | 'foreign';
 
 export class OwnMemory {
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   /** The digests of this incarnation's newest `statementsRememberedMax` statements, by number. */
-  readonly #said = new Map<number, string>();
+  readonly #digests = new Map<number, string>();
   /** As many digests from earlier incarnations, oldest first. */
   readonly #before = new Set<string>();
   #newestBefore: Place | null = null;
   #newest = 0;
 
-  constructor(life: Life) {
-    this.#life = life;
+  constructor(life: Incarnation) {
+    this.#incarnation = life;
   }
 
   /** Digests held. */
   get size(): number {
-    return this.#said.size + this.#before.size;
+    return this.#digests.size + this.#before.size;
   }
 
   /** Whether a statement belongs to the current incarnation. */
-  isOfThisLife({ incarnation, nonce }: Life): boolean {
-    return incarnation === this.#life.incarnation && bytesEqual(nonce, this.#life.nonce);
+  isOfThisLife({ incarnation, nonce }: Incarnation): boolean {
+    return incarnation === this.#incarnation.incarnation && bytesEqual(nonce, this.#incarnation.nonce);
   }
 
   /** Records a statement of this node: a new one, one from disk, or one returned by a peer. */
   remember(statement: Place, digest: Uint8Array): void {
     if (this.isOfThisLife(statement)) {
-      this.#said.set(statement.number, hex(digest));
+      this.#digests.set(statement.number, hex(digest));
       this.#newest = Math.max(this.#newest, statement.number);
-      this.#said.delete(this.#newest - LIMITS.statementsRememberedMax);
+      this.#digests.delete(this.#newest - LIMITS.statementsRememberedMax);
       return;
     }
     this.#before.add(hex(digest));
@@ -64,10 +64,10 @@ export class OwnMemory {
   recognise(statement: Place, digest: Uint8Array): Recognition {
     if (this.isOfThisLife(statement)) {
       if (statement.number <= this.#newest - LIMITS.statementsRememberedMax) return 'old';
-      return this.#said.get(statement.number) === hex(digest) ? 'known' : 'foreign';
+      return this.#digests.get(statement.number) === hex(digest) ? 'known' : 'foreign';
     }
     if (this.#before.has(hex(digest))) return 'known';
-    if (statement.incarnation >= this.#life.incarnation) return 'foreign';
+    if (statement.incarnation >= this.#incarnation.incarnation) return 'foreign';
     return this.#isNewer(statement) ? 'news' : 'old';
   }
 

@@ -36,7 +36,7 @@ type Entry =
  */
 export function verifyOwnPast(crypto: CryptoPort, self: Established, records: readonly Uint8Array[], unreadableAt?: number): OwnPast {
   const entries = records.map((record) => readEntry(crypto, self, record));
-  const walk = new Walk(crypto, records, entries);
+  const walk = new Verifier(crypto, records, entries);
   for (const index of records.keys()) {
     if (index === unreadableAt) walk.unreadable(index);
     walk.visit(index);
@@ -77,7 +77,7 @@ function placeOf(entry: Boot | Statement): PastPlace {
 }
 
 /** The state of the verification. Null means unknown because of a gap. */
-class Walk {
+class Verifier {
   damage: PastDamage | null = null;
   readonly rest: LogItem[] = [];
   readonly #crypto: CryptoPort;
@@ -87,7 +87,7 @@ class Walk {
   #boot: Uint8Array | null = NONE;
   #statement: Uint8Array | null = NONE;
   /** The current incarnation; `begun` once its boot event was seen. */
-  #life: { readonly incarnation: number; readonly nonce: Uint8Array; readonly begun: boolean } | null = null;
+  #current: { readonly incarnation: number; readonly nonce: Uint8Array; readonly begun: boolean } | null = null;
   #tip: { readonly number: number; readonly digest: Uint8Array } | null = null;
   /** The highest incarnation of a boot event; the one that the next has to exceed, 0 behind a seal. */
   #incarnation = 0;
@@ -167,12 +167,12 @@ class Walk {
     this.#incarnation = Math.max(this.#incarnation, boot.incarnation);
     this.#above = Math.max(this.#above, boot.incarnation);
     this.#statement = boot.previousStatement;
-    this.#life = { incarnation: boot.incarnation, nonce: boot.nonce, begun: true };
+    this.#current = { incarnation: boot.incarnation, nonce: boot.nonce, begun: true };
     this.#tip = { number: 0, digest };
   }
 
   #onStatement(index: number, { statement, digest }: Extract<Entry, { kind: 'statement' }>): void {
-    const life = this.#life;
+    const life = this.#current;
     const { incarnation, nonce, number, previous } = statement;
     this.#statement = digest;
     const here = life !== null && life.incarnation === incarnation && bytesEqual(life.nonce, nonce);
@@ -182,7 +182,7 @@ class Walk {
     } else if (life !== null && incarnation < life.incarnation) return; // Returned by a peer in a later incarnation (P-10), so it is outside the chain.
     else if (life === null && incarnation < this.#incarnation) return;
     else if (life?.begun === true || this.#boot !== null) this.#gapBefore(index, previous);
-    if (!here) this.#life = { incarnation, nonce, begun: false };
+    if (!here) this.#current = { incarnation, nonce, begun: false };
     this.#tip = { number, digest };
   }
 
@@ -206,7 +206,7 @@ class Walk {
   }
 
   #forget(): void {
-    [this.#boot, this.#statement, this.#life, this.#tip] = [null, null, null, null];
+    [this.#boot, this.#statement, this.#current, this.#tip] = [null, null, null, null];
   }
 
   /** The position that the entry at `index` implies for its predecessor. */
@@ -216,12 +216,12 @@ class Walk {
     if (entry?.kind !== 'boot') return undefined;
     const bootMissing = this.#boot !== null && !bytesEqual(entry.boot.previousBoot, this.#boot);
     if (bootMissing) return { incarnation: entry.boot.incarnation - 1, number: 0 };
-    return this.#life === null ? undefined : this.#placeHere();
+    return this.#current === null ? undefined : this.#placeHere();
   }
 
   /** The position of the current incarnation's next entry. */
   #placeHere(): PastPlace {
-    return { incarnation: this.#life?.incarnation ?? this.#incarnation, number: (this.#tip?.number ?? 0) + 1 };
+    return { incarnation: this.#current?.incarnation ?? this.#incarnation, number: (this.#tip?.number ?? 0) + 1 };
   }
 
   #namedBy(index: number): Uint8Array {

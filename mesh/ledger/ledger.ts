@@ -137,16 +137,16 @@ function applyVersionRules(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntr
   return unsupported === null ? skipInLedger(crypto, { ...ledger, version: Math.max(ledger.version, version) }, entry) : halt(unsupported);
 }
 
-interface Carried<Effect> {
+interface ApplyResult<Effect> {
   readonly ledger: Ledger;
   readonly effect: Effect;
 }
 
 /** Applies the entry's own change. It has no effect if it needs approval and there are several approvers. */
-function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carried<EntryEffect> {
+function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): ApplyResult<EntryEffect> {
   const { registry, approvers } = ledger;
   const change = approvers.granted.size > 1 ? decodeChange(entry.kind, entry.body) : undefined;
-  const refused = (kind: LedgerChange['kind'], why: string): Carried<EntryEffect> => ({
+  const refused = (kind: LedgerChange['kind'], why: string): ApplyResult<EntryEffect> => ({
     ledger: { ...ledger, registry: { ...registry, index: entry.index } },
     effect: { kind: 'void', change: kind, why },
   });
@@ -170,7 +170,7 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Carri
 }
 
 /** Applies a certified command that takes effect in the ledger. */
-function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, entry: LedgerEntry): Carried<EntryEffect | null> {
+function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, entry: LedgerEntry): ApplyResult<EntryEffect | null> {
   const names = order.targets.map(aidText);
   if (order.operation === 'voter-add') {
     // A target may have been quarantined while the request was pending (C-62).
@@ -200,9 +200,9 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
   return { ledger: withoutRemoved({ ...ledger, registry }, effect), effect };
 }
 
-function federate(ledger: Ledger, { operation, args }: RequestState['order'], { index, at }: LedgerEntry): Carried<EntryEffect | null> {
+function federate(ledger: Ledger, { operation, args }: RequestState['order'], { index, at }: LedgerEntry): ApplyResult<EntryEffect | null> {
   const site = readSiteOrder(args);
-  const refused = (why: string): Carried<EntryEffect> => ({ ledger, effect: { kind: 'void', change: 'setting', why } });
+  const refused = (why: string): ApplyResult<EntryEffect> => ({ ledger, effect: { kind: 'void', change: 'setting', why } });
   if (site === undefined) return refused('it names no mesh that this version understands');
   if (operation === 'federation-delete') return { ledger: { ...ledger, sites: withoutSite(ledger.sites, site.aid) }, effect: null };
   const fault = siteFault(ledger.sites, site);

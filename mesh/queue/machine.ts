@@ -44,7 +44,7 @@ export interface QueueOutput {
 }
 
 /** An entry with its in-memory state. */
-interface Line {
+interface TrackedEntry {
   readonly ticket: Ticket<Job>;
   dismissals: readonly Dismissal[];
   isKept: boolean;
@@ -61,22 +61,22 @@ const BEGUN_TIMES = 16;
 export class WorkQueue {
   runningPerOwnerMax: number;
   readonly #queue = new JobQueue<Job>();
-  readonly #lines = new Map<string, Line>();
+  readonly #tracked = new Map<string, TrackedEntry>();
   /** The constraints for which there was no room, and when to try them again. */
   readonly #paused = new Map<string, Millis>();
   #begunAt: Millis[] = [];
-  #lookedAt: Millis;
+  #checkedAt: Millis;
   #out = newOutput();
 
   /** Restores the queue from the persisted `entries`. */
   constructor(entries: readonly Entry[], now: Millis, runningPerOwnerMax: number = LIMITS.runningPerOwnerMax) {
     this.runningPerOwnerMax = runningPerOwnerMax;
-    this.#lookedAt = now;
+    this.#checkedAt = now;
     for (const { dismissals, ...kept } of entries) {
       // It was being sent there when this node stopped: it may have arrived.
       const ticket: Ticket<Job> = kept.phase === 'waiting' && kept.node !== null ? { ...kept, phase: 'running' } : kept;
       this.#queue.restore(ticket);
-      this.#lines.set(ticket.job.id, { ...newLine(ticket, now), dismissals, isKept: true, seenAt: now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax });
+      this.#tracked.set(ticket.job.id, { ...newLine(ticket, now), dismissals, isKept: true, seenAt: now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax });
     }
     for (const { job } of this.#queue.waiting()) this.#paused.set(job.wish, now); // the first tick starts them
   }
@@ -88,28 +88,28 @@ export class WorkQueue {
 
   /** All unfinished jobs. */
   get entries(): readonly Entry[] {
-    return [...this.#lines.values()].map(entryOf);
+    return [...this.#tracked.values()].map(entryOf);
   }
 
   /** When the next `look` tick is due. Other inputs do not postpone it. */
   get wakeAt(): Millis {
-    for (const { ticket, dismissals } of this.#lines.values())
-      if (dismissals.length > 0 || (ticket.phase === 'running' && ticket.job.repeatable)) return this.#lookedAt + LIMITS.lookMs;
+    for (const { ticket, dismissals } of this.#tracked.values())
+      if (dismissals.length > 0 || (ticket.phase === 'running' && ticket.job.repeatable)) return this.#checkedAt + LIMITS.lookMs;
     return this.#queue.waitingCount === 0 ? NEVER : Math.min(NEVER, ...this.#paused.values());
   }
 
   step(input: QueueInput, now: Millis): QueueOutput {
     this.#out = newOutput();
     if (input.kind === 'submit') this.#submit(input.job, now);
-    else if (input.kind === 'look') this.#look(input.online, now);
+    else if (input.kind === 'look') this.#checkNodes(input.online, now);
     else if (input.kind === 'abandon') this.#abandon(input.job, { node: input.node, attempt: input.attempt, ends: true }, now);
     else {
-      const line = this.#lines.get(input.id);
-      if (line !== undefined) this.#onNews(line, input, now);
+      const line = this.#tracked.get(input.id);
+      if (line !== undefined) this.#onJobEvent(line, input, now);
     }
     this.#plan(now);
     // A job that is not being placed yet may wait long, so persist it.
-    const added = input.kind === 'submit' ? this.#lines.get(input.job.id) : undefined;
+    const added = input.kind === 'submit' ? this.#tracked.get(input.job.id) : undefined;
     if (added !== undefined && !added.isBeginning) this.#keep(added);
     return this.#out;
   }
@@ -119,10 +119,10 @@ export class WorkQueue {
     const isFull = queue.waitingCount >= LIMITS.waitingMax || queue.waitingBytes + job.bytes > LIMITS.waitingBytesMax;
     if (isFull || queue.countOf(job.owner, 'waiting') >= LIMITS.waitingPerOwnerMax)
       this.#out.events.push({ kind: 'refused', id: job.id, why: isFull ? 'full' : 'share', retryAfterMs: this.#retryAfterMs(now) });
-    else this.#lines.set(job.id, newLine(queue.add(job), now));
+    else this.#tracked.set(job.id, newLine(queue.add(job), now));
   }
 
-  #onNews(line: Line, input: Exclude<QueueInput, { kind: 'submit' | 'look' | 'abandon' }>, now: Millis): void {
+  #onJobEvent(line: TrackedEntry, input: Exclude<QueueInput, { kind: 'submit' | 'look' | 'abandon' }>, now: Millis): void {
     const { ticket } = line;
     switch (input.kind) {
       case 'try':
@@ -158,9 +158,9 @@ export class WorkQueue {
     }
   }
 
-  #look(online: ReadonlySet<string>, now: Millis): void {
-    this.#lookedAt = now;
-    for (const line of this.#lines.values()) {
+  #checkNodes(online: ReadonlySet<string>, now: Millis): void {
+    this.#checkedAt = now;
+    for (const line of this.#tracked.values()) {
       const { dismissals } = line;
       const { phase, node, job } = line.ticket;
       if (phase === 'running' && node !== null && job.repeatable) {
@@ -177,7 +177,7 @@ export class WorkQueue {
   }
 
   /** Handles the loss of a job's node: the job restarts, or its outcome is unknown. */
-  #lose(line: Line, now: Millis): void {
+  #lose(line: TrackedEntry, now: Millis): void {
     const { job, node, attempt } = line.ticket;
     if (node === null) return;
     this.#paused.clear();
@@ -195,16 +195,16 @@ export class WorkQueue {
 
   /** Ends a job here, and persists a dismissal for when its node returns. */
   #abandon(job: Job, dismissal: Dismissal, now: Millis): void {
-    const known = this.#lines.get(job.id);
+    const known = this.#tracked.get(job.id);
     const ticket = known?.ticket ?? this.#queue.add(job, dismissal.attempt);
     this.#queue.finish(ticket);
     const line = { ...newLine(ticket, now), dismissals: [...(known?.dismissals ?? []).filter(({ node }) => node !== dismissal.node), dismissal] };
-    this.#lines.set(job.id, line);
+    this.#tracked.set(job.id, line);
     this.#paused.clear();
     this.#keep(line);
   }
 
-  #end(line: Line, now: Millis): void {
+  #end(line: TrackedEntry, now: Millis): void {
     if (line.ticket.phase === 'over') return;
     line.isBeginning = false; // a placement in progress will find that it has ended
     line.overAt = now;
@@ -215,10 +215,10 @@ export class WorkQueue {
   /** Starts placing the first eligible jobs, up to the concurrency limit. */
   #plan(now: Millis): void {
     for (const [wish, until] of this.#paused) if (until <= now) this.#paused.delete(wish);
-    const beginning = [...this.#lines.values()].filter(({ isBeginning }) => isBeginning).map(({ ticket }) => ticket.job.owner);
+    const beginning = [...this.#tracked.values()].filter(({ isBeginning }) => isBeginning).map(({ ticket }) => ticket.job.owner);
     for (const { job } of this.#queue.waiting()) {
       if (beginning.length >= LIMITS.beginningMax) return;
-      const line = this.#lines.get(job.id);
+      const line = this.#tracked.get(job.id);
       const running = this.#queue.countOf(job.owner, 'running') + beginning.filter((owner) => owner === job.owner).length;
       if (line === undefined || line.isBeginning || this.#paused.has(job.wish) || running >= this.runningPerOwnerMax) continue;
       line.isBeginning = true;
@@ -227,19 +227,19 @@ export class WorkQueue {
     }
   }
 
-  #keep(line: Line): void {
+  #keep(line: TrackedEntry): void {
     line.isKept = true;
     this.#out.keep.push(entryOf(line));
   }
 
   /** Persists the entry, or deletes it if nothing remains to be done. */
-  #settle(line: Line): void {
+  #settle(line: TrackedEntry): void {
     if (line.ticket.phase === 'over' && line.dismissals.length === 0) this.#forget(line);
     else this.#keep(line);
   }
 
-  #forget(line: Line): void {
-    this.#lines.delete(line.ticket.job.id);
+  #forget(line: TrackedEntry): void {
+    this.#tracked.delete(line.ticket.job.id);
     if (line.isKept) this.#out.drop.push(line.ticket.job.id);
   }
 
@@ -251,16 +251,16 @@ export class WorkQueue {
   }
 }
 
-type Growing<Output> = { -readonly [Key in keyof Output]: Output[Key] extends readonly (infer Item)[] ? Item[] : Output[Key] };
+type Mutable<Output> = { -readonly [Key in keyof Output]: Output[Key] extends readonly (infer Item)[] ? Item[] : Output[Key] };
 
-function newOutput(): Growing<QueueOutput> {
+function newOutput(): Mutable<QueueOutput> {
   return { keep: [], drop: [], dismiss: [], begin: [], events: [] };
 }
 
-function newLine(ticket: Ticket<Job>, now: Millis): Line {
+function newLine(ticket: Ticket<Job>, now: Millis): TrackedEntry {
   return { ticket, dismissals: [], isKept: false, isBeginning: false, seenAt: now, dismissedAt: -Infinity, overAt: now };
 }
 
-function entryOf({ ticket: { job, number, turn, attempt, phase, node }, dismissals }: Line): Entry {
+function entryOf({ ticket: { job, number, turn, attempt, phase, node }, dismissals }: TrackedEntry): Entry {
   return { job, number, turn, attempt, phase, node, dismissals };
 }

@@ -14,7 +14,7 @@ export interface Request {
 }
 
 /** The components of a node's score, in points. */
-export interface Merits {
+export interface ScoreComponents {
   readonly preferences: number;
   readonly health: number;
   readonly load: number;
@@ -26,7 +26,7 @@ export interface Merits {
 /** A node that meets all needs. */
 export interface Candidate {
   readonly node: NodeFacts;
-  readonly merits: Merits;
+  readonly merits: ScoreComponents;
   readonly score: number;
 }
 
@@ -50,7 +50,7 @@ export interface Choice {
 /** The value of `deciding` when the caller's preference chose the node. */
 export const DECIDED_BY_PREFERENCE = 'matches the preference';
 
-const WORDS: Readonly<Record<keyof Merits, string>> = {
+const WORDS: Readonly<Record<keyof ScoreComponents, string>> = {
   preferences: DECIDED_BY_PREFERENCE,
   health: 'healthy',
   load: 'less busy',
@@ -142,7 +142,7 @@ function isAboutTrust({ what }: Term): boolean {
 }
 
 function candidateOf(node: NodeFacts, preferences: readonly Term[]): Candidate {
-  const merits: Merits = {
+  const merits: ScoreComponents = {
     preferences: 1_000 * preferences.filter((preference) => preference.miss(node) === null).length,
     health: -300 * node.troubles.length,
     // In quarters, so that a short-lived process does not change the choice.
@@ -186,4 +186,4 @@ function decidingOf(first: Candidate | undefined, second: Candidate | undefined)
   return most.ahead > 0 ? WORDS[most.merit] : `tied with ${second.node.name}; the same request always picks the same node`;
 }
 
-const MERITS = ['preferences', 'health', 'load', 'trust', 'room', 'nearness'] as const satisfies readonly (keyof Merits)[];
+const MERITS = ['preferences', 'health', 'load', 'trust', 'room', 'nearness'] as const satisfies readonly (keyof ScoreComponents)[];

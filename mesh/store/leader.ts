@@ -22,7 +22,7 @@ export class StoreLeader {
   #reads = new Map<string, Read>();
   #round: { readonly id: number; readonly reads: ReadonlyMap<string, Read>; index?: number } | null = null;
   #rounds = 0;
-  #tenure: { readonly term: number; readonly state: StoreState; readonly timers: LeaseTimers } | null = null;
+  #leadership: { readonly term: number; readonly state: StoreState; readonly timers: LeaseTimers } | null = null;
   /** Size of the log when a snapshot was last requested; 0 once it was taken. */
   #checkpointBytes = 0;
 
@@ -31,7 +31,7 @@ export class StoreLeader {
   }
 
   get wakeAt(): Millis {
-    return this.#tenure?.timers.wakeAt ?? NEVER;
+    return this.#leadership?.timers.wakeAt ?? NEVER;
   }
 
   onWrite(author: string, batch: Batch): void {
@@ -57,14 +57,15 @@ export class StoreLeader {
 
   advance(view: StoreView): void {
     const { term, state, now } = view;
-    if (this.#tenure !== null && (!view.leads || this.#tenure.term !== term || this.#tenure.state !== state)) [this.#tenure, this.#round] = [null, null];
+    if (this.#leadership !== null && (!view.leads || this.#leadership.term !== term || this.#leadership.state !== state))
+      [this.#leadership, this.#round] = [null, null];
     if (!view.leads) {
       // A leader that was just elected keeps requests until it can append.
       if (view.leader !== this.#host.self) for (const queue of [this.#batches, this.#reads]) if (queue.size > 0) queue.clear();
       return;
     }
-    this.#tenure ??= { term, state, timers: new LeaseTimers(state, this.#host.clockRate) };
-    const { timers } = this.#tenure;
+    this.#leadership ??= { term, state, timers: new LeaseTimers(state, this.#host.clockRate) };
+    const { timers } = this.#leadership;
     this.#serveReads(timers, now);
     const expired = timers.takeDue(now, view.electionMs);
     if (expired.length > 0) this.#append({ expired, batches: [] });

@@ -12,13 +12,13 @@ import type { Session } from '#provisioner/ssh/session.ts';
 import { needsInvitation, packedAgent, replacedInvitation, revokeReplaced, withInvitation } from './card-invitation.ts';
 import { seedsOf } from './card-seeds.ts';
 import { findSponsor } from './colonize.ts';
-import { makeWorkbench } from './workbench.ts';
+import { makeRunContext } from './run-context.ts';
 
 export async function personaliseFolder(folder: string, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   if (invocation.texts('name').length > 1 || (invocation.text('write') ?? invocation.text('out')) !== undefined)
     throw new Fault('RN-CLI-001', `${folder} is a single card and is changed in place`, { next: 'Give at most one --name, and leave out --write and --out.' });
   const { output } = context;
-  const tools = makeWorkbench(invocation, context);
+  const tools = makeRunContext(invocation, context);
   const partition = await mountedPartition(folder);
   const [seed] = await seedsOf(invocation, tools.asker, output);
   const before = await seedOnCard(partition);

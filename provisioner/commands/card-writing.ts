@@ -7,7 +7,7 @@ import { printable } from '#core/terminal/table.ts';
 import { describeDevice, lsblkWords, readDevices, whyNotDevice } from '#provisioner/image/devices.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 import { writeDevice } from '#provisioner/image/write-device.ts';
-import type { Workbench } from './workbench.ts';
+import type { RunContext } from './run-context.ts';
 
 export const writeOptions: readonly OptionSpec[] = [
   { flags: '--write <device>', text: 'write to this card, such as /dev/sdb (default: write an image file)' },
@@ -25,7 +25,7 @@ export const TOO_SMALL = 'the card is too small';
 export async function writeCard(
   path: string,
   bytes: number,
-  { invocation, context, asker, live }: Pick<Workbench, 'asker' | 'live'> & { readonly invocation: Invocation; readonly context: VerbContext },
+  { invocation, context, asker, live }: Pick<RunContext, 'asker' | 'live'> & { readonly invocation: Invocation; readonly context: VerbContext },
 ): Promise<(disk: string) => Promise<void>> {
   const [device] = readDevices(await useTool([...lsblkWords, path]));
   if (device === undefined) throw new Fault('RN-PROV-074', `there is no disk ${path}`);

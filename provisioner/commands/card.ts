@@ -21,7 +21,7 @@ import { seedOptions, seedsOf } from './card-seeds.ts';
 import { TOO_SMALL, writeCard, writeOptions } from './card-writing.ts';
 import { findSponsor } from './colonize.ts';
 import { viaOption } from './options.ts';
-import { makeWorkbench, type Workbench } from './workbench.ts';
+import { makeRunContext, type RunContext } from './run-context.ts';
 
 /** Faults of the image or the card, which are reported to the mesh. */
 const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
@@ -35,7 +35,7 @@ export const cardOptions: readonly OptionSpec[] = [
   ...writeOptions,
 ];
 
-interface Bench extends Workbench {
+interface CardContext extends RunContext {
   readonly invocation: Invocation;
   readonly context: VerbContext;
   readonly work: string;
@@ -55,7 +55,7 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
     throw new Fault('RN-PROV-071', 'an image file can be personalised only on Linux', {
       next: 'Write the card with Raspberry Pi Imager, insert it again, and give its boot folder to --personalise.',
     });
-  const tools = makeWorkbench(invocation, context);
+  const tools = makeRunContext(invocation, context);
   const device = invocation.text('write');
   const seeds = await seedsOf(invocation, tools.asker, output);
   if (device !== undefined && seeds.length > 1)
@@ -75,16 +75,16 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   const kept: Session[] = [];
   let sponsor: Promise<Sponsor> | null = null;
   const master = join(work, 'master.img');
-  const bench: Bench = { ...tools, invocation, context, work, master, sponsor: () => (sponsor ??= findSponsor(invocation, context, tools, kept)) };
+  const runContext: CardContext = { ...tools, invocation, context, work, master, sponsor: () => (sponsor ??= findSponsor(invocation, context, tools, kept)) };
   const cards: object[] = [];
   try {
     output.note(`unpacking ${basename(image)}`);
     await openImage(image, master, signal);
-    for (const seed of seeds) cards.push(await makeCard(seed, placeOf(seed), bench));
+    for (const seed of seeds) cards.push(await makeCard(seed, placeOf(seed), runContext));
     output.document('cards', { cards });
     return EXIT.ok;
   } catch (error) {
-    if (isFault(error) && (TOLD.has(error.code) || error.cause === TOO_SMALL)) await tellMesh(seeds.slice(cards.length), error, bench);
+    if (isFault(error) && (TOLD.has(error.code) || error.cause === TOO_SMALL)) await tellMesh(seeds.slice(cards.length), error, runContext);
     throw error;
   } finally {
     tools.live.clear();
@@ -94,7 +94,7 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
 }
 
 /** Tells the mesh why these boards will not join. If no member is reachable, that is noted, and the original fault is still the result. */
-async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { sponsor, context, live }: Bench): Promise<void> {
+async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { sponsor, context, live }: CardContext): Promise<void> {
   live.clear();
   const boards = `${seeds[0]?.name ?? 'a board'}${seeds.length > 1 ? ` and ${String(seeds.length - 1)} more` : ''}`;
   try {
@@ -109,15 +109,15 @@ async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { spon
   }
 }
 
-async function makeCard(plain: Seed, place: string, bench: Bench): Promise<object> {
-  const { invocation, context, work, master } = bench;
+async function makeCard(plain: Seed, place: string, runContext: CardContext): Promise<object> {
+  const { invocation, context, work, master } = runContext;
   const name = plain.name ?? 'card';
   const disk = join(work, `${name}.img`);
   const isWritten = invocation.text('write') !== undefined;
   const plan = await planCard(await imagePartition(master), plain);
   // Check the device before requesting an invitation.
-  const write = isWritten ? await writeCard(place, (await stat(master)).size, bench) : null;
-  const admission = await withInvitation(plan, bench, async (invited) => {
+  const write = isWritten ? await writeCard(place, (await stat(master)).size, runContext) : null;
+  const admission = await withInvitation(plan, runContext, async (invited) => {
     await useTool(['cp', '--sparse=auto', '--reflink=auto', master, disk], { signal: context.signal });
     await personalise(await imagePartition(disk), invited, () => packedAgent(invocation));
     if (write === null) await rename(disk, place);

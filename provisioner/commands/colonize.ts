@@ -23,27 +23,27 @@ import { undoFleet } from '#provisioner/undo/undo-fleet.ts';
 import { undoHost } from '#provisioner/undo/undo-host.ts';
 import { hostOf } from './targets.ts';
 import type { NamedHost } from './reach.ts';
-import type { Workbench } from './workbench.ts';
+import type { RunContext } from './run-context.ts';
 
 const parallelDefault = 10;
 
 /** Colonize, print the recap, return the exit code. */
-export async function colonize(hosts: readonly NamedHost[], invocation: Invocation, context: VerbContext, bench: Workbench): Promise<ExitCode> {
+export async function colonize(hosts: readonly NamedHost[], invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
   const { output } = context;
   const images = findAgentImages(invocation.text('agents') ?? null);
-  const fleet = hosts.map((host) => bench.reach.bind(host));
+  const fleet = hosts.map((host) => runContext.reach.bind(host));
   const dryRun = invocation.flag('dryRun');
   const found = invocation.text('found') ?? null;
   const kept: Session[] = [];
-  const screen = new FleetScreen(output, bench.live, fleet);
+  const screen = new FleetScreen(output, runContext.live, fleet);
   const escrow = invocation.flag('escrow') ? new EscrowStore(escrowFolder(context.env)) : null;
   const common: Omit<ColonizeOptions, 'sponsor' | 'found'> = {
     images,
     escrow,
     podman: invocation.flag('podman'),
     dryRun,
-    upgrader: rollingUpgrader(async (question) => invocation.flag('upgrade') || (!dryRun && (await bench.asker.confirm(question))), dryRun),
-    replacer: createReplacer(invocation.flag('replace'), (question) => bench.asker.confirm(question), dryRun),
+    upgrader: rollingUpgrader(async (question) => invocation.flag('upgrade') || (!dryRun && (await runContext.asker.confirm(question))), dryRun),
+    replacer: createReplacer(invocation.flag('replace'), (question) => runContext.asker.confirm(question), dryRun),
     report: (host, news) => screen.news(host, news),
     signal: context.signal,
   };
@@ -52,7 +52,7 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
   let sponsor: Sponsor | null = null;
   try {
     let rest = fleet;
-    if (found === null) sponsor = await findSponsor(invocation, context, bench, kept);
+    if (found === null) sponsor = await findSponsor(invocation, context, runContext, kept);
     else {
       const [first, ...others] = fleet;
       if (first === undefined) return EXIT.ok;
@@ -98,9 +98,9 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
 }
 
 /** Take the colonization of hosts back, in parallel as well. */
-export async function undo(hosts: readonly NamedHost[], invocation: Invocation, context: VerbContext, bench: Workbench): Promise<ExitCode> {
-  const fleet = hosts.map((host) => bench.reach.bind(host));
-  const screen = new FleetScreen(context.output, bench.live, fleet);
+export async function undo(hosts: readonly NamedHost[], invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
+  const fleet = hosts.map((host) => runContext.reach.bind(host));
+  const screen = new FleetScreen(context.output, runContext.live, fleet);
   const dryRun = invocation.flag('dryRun');
   const common = { dryRun, force: invocation.flag('force'), inTurn: serialQueue() };
   let outcomes: readonly HostOutcome[] = [];
@@ -124,10 +124,10 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
 }
 
 /** The member that makes the invitations: named by `--via`, or the one that `robonet` reaches from this machine. */
-export async function findSponsor(invocation: Invocation, context: VerbContext, bench: Workbench, kept: Session[]): Promise<Sponsor> {
+export async function findSponsor(invocation: Invocation, context: VerbContext, runContext: RunContext, kept: Session[]): Promise<Sponsor> {
   const via = invocation.text('via');
   if (via === undefined) return await Sponsor.at(sessionHere(), { known: readContexts(context.env).contexts.flatMap(({ members }) => members) });
-  const host = bench.reach.bind(hostOf(via));
+  const host = runContext.reach.bind(hostOf(via));
   const session = await host.connect(context.signal);
   kept.push(session);
   const root = asRoot(session, await findRootAccess(session, host.sudoPassword, context.signal));

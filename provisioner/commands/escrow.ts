@@ -15,7 +15,7 @@ import { asRoot } from '#provisioner/ssh/as-root.ts';
 import { sessionHere } from '#provisioner/ssh/here.ts';
 import type { SshSession } from '#provisioner/ssh/session.ts';
 import { hostOf, hostsOf } from './targets.ts';
-import { makeWorkbench } from './workbench.ts';
+import { makeRunContext } from './run-context.ts';
 
 const pullParallel = 10;
 
@@ -99,16 +99,16 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
     sayWould(context, ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the device`));
     return EXIT.ok;
   }
-  const bench = makeWorkbench(invocation, context);
+  const runContext = makeRunContext(invocation, context);
   const results = await inParallel(hosts, pullParallel, async (named) => {
-    let host = bench.reach.bind(named);
+    let host = runContext.reach.bind(named);
     let fingerprint: string | undefined;
     let session: SshSession | null = null;
     try {
       session = await host.connect(signal).catch((error: unknown) => {
         const known = isFault(error, 'RN-PROV-001') ? store.lastReached(named.label) : undefined;
         if (known === undefined || known.destination === host.destination) throw error;
-        host = bench.reach.bind({ ...hostOf(known.destination), label: named.label });
+        host = runContext.reach.bind({ ...hostOf(known.destination), label: named.label });
         fingerprint = known.fingerprint;
         return host.connect(signal);
       });

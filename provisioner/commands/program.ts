@@ -15,7 +15,7 @@ import { agentsOption, inventoryOptions, loginOptions, runOptions, scanOptions, 
 import { scanAndChoose } from './scan.ts';
 import { hostsOf } from './targets.ts';
 import { watchLan } from './watch.ts';
-import { makeWorkbench } from './workbench.ts';
+import { makeRunContext } from './run-context.ts';
 
 /** Time to roll back an installation on a slow host after Ctrl-C. */
 const cleanUpMsMax = 60_000;
@@ -122,16 +122,16 @@ async function run(invocation: Invocation, context: VerbContext): Promise<ExitCo
     throw new Fault('RN-CLI-001', 'hosts were named together with --scan', {
       next: 'Use one or the other: --scan finds machines, and named hosts are provisioned directly.',
     });
-  if (invocation.flag('watch')) return await watchLan(invocation, context, makeWorkbench(invocation, context));
+  if (invocation.flag('watch')) return await watchLan(invocation, context, makeRunContext(invocation, context));
   if (!scanning && hosts.length === 0)
     throw new Fault('RN-CLI-001', 'no host was named', {
       next: 'Name hosts, give --inventory FILE, or find some with `provision --scan`; `provision --help` shows examples.',
     });
   sayVerbsMeant(invocation.arguments, context);
-  const bench = makeWorkbench(invocation, context);
-  if (scanning) return await scanAndChoose(invocation, context, bench);
-  if (invocation.flag('undo')) return await undo(hosts, invocation, context, bench);
-  return await colonize(hosts, invocation, context, bench);
+  const runContext = makeRunContext(invocation, context);
+  if (scanning) return await scanAndChoose(invocation, context, runContext);
+  if (invocation.flag('undo')) return await undo(hosts, invocation, context, runContext);
+  return await colonize(hosts, invocation, context, runContext);
 }
 
 /** Points out a host name that resembles a command, as in `provision doctr`. */

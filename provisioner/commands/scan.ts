@@ -13,12 +13,12 @@ import { nodesSchema, readReply, statusSchema } from '#provisioner/sponsor/agent
 import { sessionHere } from '#provisioner/ssh/here.ts';
 import { colonize } from './colonize.ts';
 import type { NamedHost } from './reach.ts';
-import type { Workbench } from './workbench.ts';
+import type { RunContext } from './run-context.ts';
 
 const timeoutMsDefault = 10_000;
 
 /** Scans, and then provisions if there is a terminal or `--yes`. */
-export async function scanAndChoose(invocation: Invocation, context: VerbContext, bench: Workbench): Promise<ExitCode> {
+export async function scanAndChoose(invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
   const { output } = context;
   const timeout = invocation.value('timeout');
   const shown = new Map<string, string>();
@@ -32,7 +32,7 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
     memberArch: own.arch,
     signal: context.signal,
     onRows: (rows) => {
-      if (bench.live.enabled) bench.live.show(['', ...scanLines(rows, output.notePalette), '', output.notePalette.dim('looking …')]);
+      if (runContext.live.enabled) runContext.live.show(['', ...scanLines(rows, output.notePalette), '', output.notePalette.dim('looking …')]);
       else if (!invocation.flag('yes') || output.verbose)
         for (const row of rows) {
           // Without a terminal, print a line when a machine is first classified and whenever that changes.
@@ -41,34 +41,34 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
         }
     },
   });
-  bench.live.clear();
+  runContext.live.clear();
   if (context.signal.aborted) return EXIT.interrupted;
   if (!result.interfaces.some((verdict) => verdict.used))
     throw new Fault('RN-PROV-032', `no network interface can be scanned: ${result.interfaces.map((verdict) => `${verdict.name} ${verdict.text}`).join('; ')}`);
   output.line(...(result.rows.length === 0 ? [] : scanLines(result.rows, output.palette)));
   for (const line of aboutScan(result)) output.note(line);
   const candidates = result.rows.filter((row) => row.standing === 'candidate');
-  const going = invocation.flag('yes') || (bench.asker.present && candidates.length > 0);
+  const going = invocation.flag('yes') || (runContext.asker.present && candidates.length > 0);
   if (!going || candidates.length === 0) {
     output.document('scan', scanDocument(result));
     return result.rows.length === 0 ? EXIT.unavailable : EXIT.ok;
   }
-  const chosen = invocation.flag('yes') ? candidates : await choose(candidates, bench);
+  const chosen = invocation.flag('yes') ? candidates : await choose(candidates, runContext);
   if (chosen.length === 0) {
     output.note('nothing chosen; nothing was changed');
     return EXIT.ok;
   }
-  const user = await loginName(chosen, invocation, bench);
+  const user = await loginName(chosen, invocation, runContext);
   return await colonize(
     chosen.map((row) => hostOfRow(row, user)),
     invocation,
     context,
-    bench,
+    runContext,
   );
 }
 
-async function choose(candidates: readonly HostRow[], bench: Workbench): Promise<readonly HostRow[]> {
-  const chosen = await bench.asker.choose(
+async function choose(candidates: readonly HostRow[], runContext: RunContext): Promise<readonly HostRow[]> {
+  const chosen = await runContext.asker.choose(
     'Which machines should join? (arrows move, space selects, enter continues)',
     candidates.map((row) => ({
       value: row.address,
@@ -81,11 +81,11 @@ async function choose(candidates: readonly HostRow[], bench: Workbench): Promise
 }
 
 /** Asks once for the login name, unless it is already configured. */
-async function loginName(chosen: readonly HostRow[], invocation: Invocation, bench: Workbench): Promise<string | null> {
-  if (invocation.text('user') !== undefined || !bench.asker.present) return null;
+async function loginName(chosen: readonly HostRow[], invocation: Invocation, runContext: RunContext): Promise<string | null> {
+  if (invocation.text('user') !== undefined || !runContext.asker.present) return null;
   const first = chosen[0];
-  const usual = first === undefined ? '' : (await bench.reach.route({ host: first.address, user: null, port: null })).user;
-  return await bench.asker.text('Log in as which user?', chosen.every((row) => row.maker === 'Raspberry Pi') ? 'pi' : usual);
+  const usual = first === undefined ? '' : (await runContext.reach.route({ host: first.address, user: null, port: null })).user;
+  return await runContext.asker.text('Log in as which user?', chosen.every((row) => row.maker === 'Raspberry Pi') ? 'pi' : usual);
 }
 
 /** Connect by address. A name from the network is only a label. */

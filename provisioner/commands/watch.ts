@@ -23,14 +23,14 @@ import { findSponsor, parallelOf } from './colonize.ts';
 import type { NamedHost } from './reach.ts';
 import { hostOfRow } from './scan.ts';
 import { hostsOf } from './targets.ts';
-import type { Workbench } from './workbench.ts';
+import type { RunContext } from './run-context.ts';
 
 const LOOK_MS = 10 * SECOND;
 
 /** Watch until the signal. */
-export async function watchLan(invocation: Invocation, context: VerbContext, bench: Workbench): Promise<ExitCode> {
+export async function watchLan(invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
   refusePasswords(invocation);
-  const watch = new Watch(invocation, context, bench);
+  const watch = new Watch(invocation, context, runContext);
   const every = invocation.value('every');
   while (!context.signal.aborted) {
     await watch.look();
@@ -56,16 +56,16 @@ function refusePasswords(invocation: Invocation): void {
 class Watch {
   readonly #invocation: Invocation;
   readonly #context: VerbContext;
-  readonly #bench: Workbench;
+  readonly #run: RunContext;
   readonly #welcome: Welcome<NamedHost>;
   readonly #path: string;
   readonly #said = new Map<string, string>();
   #memory: Memory;
 
-  constructor(invocation: Invocation, context: VerbContext, bench: Workbench) {
+  constructor(invocation: Invocation, context: VerbContext, runContext: RunContext) {
     this.#invocation = invocation;
     this.#context = context;
-    this.#bench = bench;
+    this.#run = runContext;
     const makers = invocation.texts('maker');
     const policy = WATCH_POLICIES.find((each) => each === invocation.text('policy')) ?? 'ask';
     this.#welcome = { policy, makers: makers.length === 0 ? ['Raspberry Pi'] : makers, invited: hostsOf(invocation) };
@@ -81,7 +81,7 @@ class Watch {
   async look(): Promise<void> {
     const kept: Session[] = [];
     try {
-      const sponsor = await findSponsor(this.#invocation, this.#context, this.#bench, kept);
+      const sponsor = await findSponsor(this.#invocation, this.#context, this.#run, kept);
       const { rows } = await scan({
         timeoutMs: LOOK_MS,
         stay: false,
@@ -124,11 +124,11 @@ class Watch {
       this.#say(key, row, 'left', decision.why);
       return null;
     }
-    if (!this.#bench.asker.present) {
+    if (!this.#run.asker.present) {
       this.#say(key, row, 'asks', `no terminal to ask on; run \`provision ${row.address}\` to add it`);
       return null;
     }
-    if (await this.#bench.asker.confirm(`Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`))
+    if (await this.#run.asker.confirm(`Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`))
       return hostOfRow(row, null);
     this.#memory = refused(this.#memory, key, { retry: 'never', now: Date.now(), spread: 0 });
     return null;
@@ -142,7 +142,7 @@ class Watch {
     }
     this.#say(key, row, 'adopting', 'is being provisioned');
     const decision = decide(row, this.#welcome);
-    const outcome = await colonizeHost(this.#bench.reach.bind(host), {
+    const outcome = await colonizeHost(this.#run.reach.bind(host), {
       images: findAgentImages(this.#invocation.text('agents') ?? null),
       sponsor: decision.kind === 'adopt' && decision.invited === null ? sponsor.unattended() : sponsor,
       found: null,

@@ -10,7 +10,7 @@ import { decodeTxt, ROBONET_SERVICE } from './mdns/txt.ts';
 import { SightingMerge } from './merge.ts';
 import { readNeighbours } from './neighbours.ts';
 import type { HostRow, Sighting } from './sighting.ts';
-import { BannerProber } from './ssh-look.ts';
+import { BannerProber } from './ssh-probe.ts';
 import { addressOfReverse, reverseName, subnetsOf, type Subnet } from './subnets.ts';
 
 export interface ScanOptions {

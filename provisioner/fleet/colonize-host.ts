@@ -29,7 +29,7 @@ export interface FleetHost {
 }
 
 /** Progress events, for display. */
-export type HostNews = Progress | { readonly kind: 'phase'; readonly text: string };
+export type HostEvent = Progress | { readonly kind: 'phase'; readonly text: string };
 
 export interface ColonizeOptions {
   readonly images: AgentImages;
@@ -45,7 +45,7 @@ export interface ColonizeOptions {
   /** Without it, a host never takes the name of another member. */
   readonly replacer?: Replacer;
   readonly dryRun: boolean;
-  readonly report: (host: FleetHost, news: HostNews) => void;
+  readonly report: (host: FleetHost, news: HostEvent) => void;
   readonly signal: AbortSignal;
   /** Keeps the session of a founder open: it becomes the sponsor of the others. */
   readonly onFounder?: (root: Session, address: string) => void;

@@ -5,7 +5,7 @@ import type { Facts } from './facts.ts';
 export type AgentArch = 'x64' | 'arm64';
 
 /** The run's requirements. */
-export interface Wish {
+export interface Requirements {
   /** The mesh it shall belong to; null when the host shall found one. */
   readonly meshId: string | null;
   /** Size of the executable on disk; null while it is not known. */
@@ -32,7 +32,7 @@ export function archOf(machine: string): AgentArch | null {
 }
 
 /** Returns the first reason to refuse, or how to proceed. */
-export function judge(facts: Facts, wish: Wish): Verdict {
+export function judge(facts: Facts, wish: Requirements): Verdict {
   const refuse = (code: FaultCode, message: string): Verdict => ({ kind: 'refused', code, message });
   const arch = archOf(facts.machine);
   if (arch === null) return refuse('RN-PROV-012', `the processor is ${facts.machine}, and there is no agent for it`);
@@ -63,7 +63,7 @@ export function judge(facts: Facts, wish: Wish): Verdict {
   return { kind: 'fit', arch, warnings: warningsOf(facts) };
 }
 
-function judgeAgent(facts: Facts, wish: Wish): Verdict | null {
+function judgeAgent(facts: Facts, wish: Requirements): Verdict | null {
   const { agent, manifest } = facts;
   if (agent === null) return null;
   if (!agent.running) {

@@ -5,7 +5,7 @@
 import type { Output } from '#core/node/command-line/output.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { pad, printable, renderTable } from '#core/terminal/table.ts';
-import type { FleetHost, HostNews } from '#provisioner/fleet/colonize-host.ts';
+import type { FleetHost, HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { describeStep } from '#provisioner/plan/describe.ts';
 import type { LiveLines } from './live-lines.ts';
@@ -26,7 +26,7 @@ export class FleetScreen {
   }
 
   /** A fact about one host. */
-  news(host: FleetHost, news: HostNews): void {
+  news(host: FleetHost, news: HostEvent): void {
     const text = newsText(news, this.#live.enabled || this.#output.verbose);
     if (news.kind === 'warning') this.#say(`${host.label}: note: ${text}`);
     else if (news.kind === 'undoing') this.#say(`${host.label}: ${text}`);
@@ -129,11 +129,11 @@ function memberDetail({ upgrade, replaced }: Extract<HostOutcome, { kind: 'alrea
 }
 
 /** Without a terminal or `--verbose`, only the slow steps are reported. */
-function isMilestone(news: HostNews): boolean {
+function isMilestone(news: HostEvent): boolean {
   return news.kind === 'waiting' || (news.kind === 'step' && (news.step.kind === 'push-agent' || news.step.kind === 'upgrade-agent'));
 }
 
-function newsText(news: HostNews, numbered: boolean): string {
+function newsText(news: HostEvent, numbered: boolean): string {
   switch (news.kind) {
     case 'phase':
     case 'warning':

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
-import type { HostNews } from '#provisioner/fleet/colonize-host.ts';
+import type { HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { Facts } from '#provisioner/inspect/facts.ts';
 import { agentCommand } from '#provisioner/target/paths.ts';
 import { readReply, type Reply } from '#provisioner/sponsor/agent-replies.ts';
@@ -12,7 +12,7 @@ export interface LeaveOptions {
   readonly dryRun: boolean;
   /** Continue even if a voter cannot leave. */
   readonly force: boolean;
-  readonly report: (news: HostNews) => void;
+  readonly report: (news: HostEvent) => void;
   readonly signal: AbortSignal;
 }
 

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { FleetHost, HostNews } from '#provisioner/fleet/colonize-host.ts';
+import type { FleetHost, HostEvent } from '#provisioner/fleet/colonize-host.ts';
 import type { SerialQueue } from '#provisioner/fleet/fleet.ts';
 import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { findRootAccess, inspect } from '#provisioner/inspect/inspect.ts';
@@ -20,7 +20,7 @@ export interface UndoOptions {
   readonly force: boolean;
   /** Shared by the hosts of a run: they leave one at a time, so that no vote is handed to a node that is leaving. */
   readonly inTurn: SerialQueue;
-  readonly report: (host: FleetHost, news: HostNews) => void;
+  readonly report: (host: FleetHost, news: HostEvent) => void;
   readonly signal: AbortSignal;
 }
 

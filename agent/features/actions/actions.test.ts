@@ -10,7 +10,7 @@ import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Actions } from './actions.ts';
-import type { Machine, Ran } from './machine.ts';
+import type { Machine, ProcessResult } from './machine.ts';
 import { thisMachine } from './machine.ts';
 import { quorumFault } from './power.ts';
 import { ACTIONS } from './registry.ts';
@@ -26,7 +26,7 @@ const statusOf = (...nodes: readonly object[]) =>
 const alone = statusOf(voter('attic', 'up', true));
 
 /** A machine that answers by the program that is run. */
-function machineOf(answers: (command: readonly string[]) => Ran, more: Partial<Machine> = {}): { readonly actions: Actions; readonly ran: string[] } {
+function machineOf(answers: (command: readonly string[]) => ProcessResult, more: Partial<Machine> = {}): { readonly actions: Actions; readonly ran: string[] } {
   const ran: string[] = [];
   const machine: Machine = { hasSystemd: true, boot: 'boot-1', run: async (command) => (ran.push(command.join(' ')), answers(command)), ...more };
   return {
@@ -112,7 +112,7 @@ it('Q-24: a reboot that ends the command which ordered it has not failed', async
 });
 
 describe('Q-24: restarting a service', () => {
-  const state = (load: string, active: string, result = 'success', restarts = 0): Ran => ({
+  const state = (load: string, active: string, result = 'success', restarts = 0): ProcessResult => ({
     code: 0,
     text: `LoadState=${load}\nActiveState=${active}\nSubState=running\nResult=${result}\nNRestarts=${String(restarts)}`,
   });

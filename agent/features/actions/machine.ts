@@ -5,7 +5,7 @@ import type { Millis } from '#core/time/time.ts';
 import { bootOfMachine, startTimeOf } from '#mesh/driver/state-lock.ts';
 
 /** How a program ended. */
-export interface Ran {
+export interface ProcessResult {
   /** Null if the program could not start or timed out. */
   readonly code: number | null;
   readonly text: string;
@@ -15,7 +15,7 @@ export interface Machine {
   readonly hasSystemd: boolean;
   readonly boot: string;
   /** Runs a program to completion, without a shell. */
-  run(command: readonly string[], timeoutMs: Millis): Promise<Ran>;
+  run(command: readonly string[], timeoutMs: Millis): Promise<ProcessResult>;
 }
 
 export function thisMachine(): Machine {

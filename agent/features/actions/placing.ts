@@ -7,7 +7,7 @@ import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { StagingArea } from '#agent/features/files/staging-area.ts';
-import { lastLine, type Machine, type Ran } from './machine.ts';
+import { lastLine, type Machine, type ProcessResult } from './machine.ts';
 import type { Performer } from './performer.ts';
 
 const PLACE_MS_MAX = 10 * MINUTE;
@@ -81,7 +81,7 @@ no "the upload is malformed"`;
  * `folder:NAME` with the name to use inside an existing folder.
  */
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
-  const withRights = (words: readonly string[], timeoutMs: number): Promise<Ran> => {
+  const withRights = (words: readonly string[], timeoutMs: number): Promise<ProcessResult> => {
     const command = ['/bin/sh', '-c', BUNDLE_MODE.test(words[1] ?? '') ? BUNDLE_SCRIPT : FILE_SCRIPT, 'sh', ...words];
     return run(hasSystemd ? systemdRun({ description: 'roboNet file put', mode: 'attached', command }) : command, timeoutMs);
   };

@@ -31,7 +31,7 @@ export class StagingArea {
 
   /** Appends the chunk if its offset matches, and returns the current length. */
   take({ digest, size, offset, data }: Piece, from: string): number {
-    this.#tidyUp();
+    this.#cleanUp();
     const path = this.pathOf(digest, from);
     const length = existsSync(path) ? statSync(path).size : 0;
     if (size === 0) {
@@ -76,7 +76,7 @@ export class StagingArea {
     if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size - length) throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
   }
 
-  #tidyUp(): void {
+  #cleanUp(): void {
     for (const { path, ageMs } of this.#all()) if (ageMs > LIMITS.waitingMsMax) rmSync(path, { force: true });
   }
 

@@ -1,8 +1,8 @@
 /** What a machine shows and advertises before it is a member. Pure. */
 import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
-import type { Mood } from '#agent/features/onboarding/face/light.ts';
+import type { LightState } from '#agent/features/onboarding/face/light.ts';
 import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
-import type { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
+import type { SeedJoiner } from '#agent/features/onboarding/seed/seed-joiner.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
@@ -11,7 +11,7 @@ const MEBIBYTE = 1024 ** 2;
 
 /** The sources of the machine's state. */
 export interface Appearance {
-  readonly newcomer: Pick<Newcomer, 'hasSeed' | 'reason'>;
+  readonly newcomer: Pick<SeedJoiner, 'hasSeed' | 'reason'>;
   readonly hardware: Pick<HardwareWatch, 'capabilities' | 'conditions'>;
   readonly status: () => StatusView;
   readonly interfaces: () => readonly InterfaceVerdict[];
@@ -26,7 +26,7 @@ export function pendingProperties({ newcomer, hardware, interfaces }: Appearance
 }
 
 /** What screen and light show. */
-export function faceFacts({ newcomer, hardware, status, interfaces }: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: Mood } {
+export function faceFacts({ newcomer, hardware, status, interfaces }: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: LightState } {
   const { self, mesh, state } = status();
   const addresses = addressesOf(interfaces());
   const reason = reasonOf(newcomer.reason(), addresses);

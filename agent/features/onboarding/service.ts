@@ -1,10 +1,10 @@
 /** The onboarding feature inside the running agent. */
 import { ColonizeRole } from '#agent/features/onboarding/colonize/role.ts';
-import { Face } from '#agent/features/onboarding/face/face.ts';
+import { StatusDisplay } from '#agent/features/onboarding/face/face.ts';
 import { Light } from '#agent/features/onboarding/face/light.ts';
 import { CardWatch } from '#agent/features/onboarding/reports/card-watch.ts';
 import { shareReports } from '#agent/features/onboarding/reports/reports.ts';
-import { Newcomer } from '#agent/features/onboarding/seed/newcomer.ts';
+import { SeedJoiner } from '#agent/features/onboarding/seed/seed-joiner.ts';
 import { seedReport } from '#agent/platform/seed-report.ts';
 import { destroyWish, openWish } from '#agent/features/onboarding/seed/wish.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
@@ -28,7 +28,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     platform.announce({ skills: role.skills });
   });
 
-  const newcomer = new Newcomer({
+  const newcomer = new SeedJoiner({
     node,
     report: seedReport(runDirectory),
     wish: openWish(stateDirectory),
@@ -37,7 +37,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     log,
   });
   const appearance: Appearance = { newcomer, hardware: hardware.watch, status: () => node.status(), interfaces: () => presence.discovery.verdicts() };
-  const face = new Face({ runDirectory, facts: () => faceFacts(appearance), isAppliance: newcomer.hasSeed, light: Light.find(), log });
+  const face = new StatusDisplay({ runDirectory, facts: () => faceFacts(appearance), isAppliance: newcomer.hasSeed, light: Light.find(), log });
   discovery.onChange(() => face.refresh());
   discovery.describePending(() => pendingProperties(appearance));
 

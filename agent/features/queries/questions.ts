@@ -18,8 +18,8 @@ import { ping, processes } from './answers/others.ts';
 import { ports } from './answers/ports.ts';
 import { addresses, services } from './answers/system.ts';
 import { security } from './answers/security.ts';
-import { Fresh } from './fresh.ts';
-import { KNOCK_VERB, Outside } from './outside.ts';
+import { SingleFlight } from './single-flight.ts';
+import { PROBE_METHOD, PortScanner } from './port-scanner.ts';
 import { QUESTION_LIMITS } from './declarations/limits.ts';
 import type { Question, Row } from './declarations/question.ts';
 import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
@@ -45,7 +45,7 @@ export const PUBLIC_VERB = 'question?';
 export const PRIVATE_VERB = 'question';
 
 /** Every verb that members send for queries. */
-export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof KNOCK_VERB;
+export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof PROBE_METHOD;
 
 const asked = z.strictObject({ name: z.string().max(32), bytesMax: z.int().min(0), subject: z.string().max(64).optional() });
 /** The size of one answer from a newcomer and from other members, leaving room for the frame. */
@@ -82,19 +82,19 @@ export class Questions {
   readonly #mesh: AskedMesh;
   readonly #facts: FactsRoot;
   readonly #health: HealthSource;
-  readonly #fresh = new Fresh<readonly Row[]>();
-  readonly #outside: Outside;
+  readonly #fresh = new SingleFlight<readonly Row[]>();
+  readonly #scanner: PortScanner;
 
   constructor(mesh: AskedMesh, facts: FactsRoot, health: HealthSource) {
     this.#health = health;
     this.#mesh = mesh;
     this.#facts = facts;
-    this.#outside = new Outside(mesh);
+    this.#scanner = new PortScanner(mesh);
   }
 
   /** Handles a member's request. */
   async answer(body: Uint8Array, verb: QuestionVerb, from: string): Promise<Uint8Array> {
-    if (verb === KNOCK_VERB) return this.#outside.answer(body, from);
+    if (verb === PROBE_METHOD) return this.#scanner.answer(body, from);
     const { name, bytesMax, subject } = decodeMessage(asked, body);
     const question = questionOf(name);
     if (question === undefined) throw new Fault('RN-TASK-003', `this node does not support the query "${name}"`);
@@ -151,7 +151,7 @@ export class Questions {
   async #answerOf(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis, subject: string | undefined): Promise<AnswerRows> {
     const packed = node.self ? packAnswer(await this.#own(question, subject), BYTES) : await this.#request(node, question, deadlineMs, subject);
     const answer = unpackAnswer(question, packed);
-    return question.name === 'ports' ? { ...answer, rows: await this.#outside.complete(node, answer) } : answer;
+    return question.name === 'ports' ? { ...answer, rows: await this.#scanner.complete(node, answer) } : answer;
   }
 
   async #request(node: NodeView, { name, isPrivate }: Question, deadlineMs: Millis, subject: string | undefined): Promise<Uint8Array> {

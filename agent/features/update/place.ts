@@ -23,7 +23,7 @@ export function takePrevious(executable: string): boolean {
   return true;
 }
 
-export interface Placing {
+export interface Installation {
   readonly executable: string;
   readonly stateDirectory: string;
   readonly from: Release;
@@ -32,7 +32,7 @@ export interface Placing {
 }
 
 /** Replaces the executable with the release at {@link freshPath}. Its trial begins at the next start. */
-export function placeRelease({ executable, stateDirectory, from, to, expected }: Placing): void {
+export function placeRelease({ executable, stateDirectory, from, to, expected }: Installation): void {
   const [previous, fresh] = [previousPath(executable), freshPath(executable)];
   // It was private while it was unverified. The agent is also the command that every user runs.
   attempt('write', fresh, () => {

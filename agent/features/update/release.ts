@@ -41,7 +41,7 @@ const versionSchema = z.looseObject({
 });
 
 /** The details of a verified signature. */
-export interface Vouched {
+export interface VerifiedSignature {
   /** The signer's comment. */
   readonly comment: string;
   /** The trusted keys, exactly as they were read. */
@@ -52,7 +52,7 @@ export interface Vouched {
 export async function unpackRelease(
   source: ReleaseSource,
   target: string,
-): Promise<Vouched & { readonly release: Release; /** The signed digest, in hexadecimal. */ readonly digest: string }> {
+): Promise<VerifiedSignature & { readonly release: Release; /** The signed digest, in hexadecimal. */ readonly digest: string }> {
   const { digest, ...vouched } = await checkSignature(source);
   try {
     const written = await copy(source.file, target);
@@ -73,7 +73,7 @@ export async function unpackRelease(
 }
 
 /** Verifies the signature and returns the file's digest. */
-async function checkSignature({ file, signatureFile, keyFile }: ReleaseSource): Promise<Vouched & { readonly digest: Uint8Array }> {
+async function checkSignature({ file, signatureFile, keyFile }: ReleaseSource): Promise<VerifiedSignature & { readonly digest: Uint8Array }> {
   const keyText = textFrom(keyFile, 'RN-AGENT-026');
   const keys = readPublicKeys(keyText);
   if (keys.length === 0) throw new Fault('RN-AGENT-026', `${keyFile} contains no minisign key`);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import { type Candidate, type Circumstances, planVoters } from './plan-voters.ts';
+import { type Candidate, type SelectionInputs, planVoters } from './plan-voters.ts';
 
 const member = (id: string, more: Partial<Candidate> = {}): Candidate => ({
   id,
@@ -18,7 +18,7 @@ const member = (id: string, more: Partial<Candidate> = {}): Candidate => ({
   ...more,
 });
 const members = (ids: string, more: Partial<Candidate> = {}): readonly Candidate[] => ids.split('').map((id) => member(id, more));
-const where = (voters: string, more: Partial<Circumstances> = {}): Circumstances => ({
+const where = (voters: string, more: Partial<SelectionInputs> = {}): SelectionInputs => ({
   voters: voters.split(''),
   coming: [],
   quorum: null,
@@ -29,8 +29,8 @@ const where = (voters: string, more: Partial<Circumstances> = {}): Circumstances
   ...more,
 });
 /** `+bc` for votes given to b and c, `-b` for one taken. */
-const step = (list: readonly Candidate[], circumstances: Circumstances): string => {
-  const plan = planVoters(list, circumstances);
+const step = (list: readonly Candidate[], inputs: SelectionInputs): string => {
+  const plan = planVoters(list, inputs);
   return plan === null ? 'none' : `${plan.kind === 'give' ? '+' : '-'}${plan.ids.join('')}`;
 };
 const gone = { upMs: 0, awayMs: 2 * HOUR } as const;

@@ -34,7 +34,7 @@ export interface Candidate {
 }
 
 /** The mesh-wide inputs of the selection. */
-export interface Circumstances {
+export interface SelectionInputs {
   readonly voters: readonly ServerId[];
   /** Learners that will be promoted when they have caught up. */
   readonly coming: readonly ServerId[];
@@ -56,28 +56,28 @@ export interface Circumstances {
 export type VoterStep = { readonly kind: 'give' | 'take'; readonly ids: readonly ServerId[]; readonly why: string } | null;
 
 /** The next step, if any. */
-export function planVoters(members: readonly Candidate[], circumstances: Circumstances): VoterStep {
-  const { voters: ids, coming, dayMs, grownMs } = circumstances;
+export function planVoters(members: readonly Candidate[], inputs: SelectionInputs): VoterStep {
+  const { voters: ids, coming, dayMs, grownMs } = inputs;
   const known = new Map(members.map((member) => [member.id, member]));
   const stuck = coming.filter((id) => (known.get(id)?.awayMs ?? 0) >= dayMs / 24).slice(0, 1);
   if (stuck.length > 0) return { kind: 'take', ids: stuck, why: 'it went offline before it could vote' };
   // One step at a time.
   if (coming.length > 0) return null;
   const voters = ids.flatMap((id) => known.get(id) ?? []);
-  const spares = members.filter(({ id }) => !ids.includes(id) && isEligible(known.get(id), circumstances));
+  const spares = members.filter(({ id }) => !ids.includes(id) && isEligible(known.get(id), inputs));
   const grow = (by: number, why: string): VoterStep => {
     const chosen = choose(spares, voters, by);
     return chosen.length < by ? null : { kind: 'give', ids: chosen, why };
   };
   const count = ids.length;
   const leaving = voters.find(({ isLeaving, awayMs }) => isLeaving && awayMs === 0);
-  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, circumstances, 'it is draining'));
+  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, inputs, 'it is draining'));
   if (handOver !== null) return handOver;
   const alwaysOn = spares.filter(({ sleeps }) => !sleeps);
-  const relief = replaceSleeper(voters, alwaysOn, circumstances);
+  const relief = replaceSleeper(voters, alwaysOn, inputs);
   if (relief !== null) return relief;
   const lost = voters.flatMap((voter) => {
-    const why = faultOf(voter, circumstances);
+    const why = faultOf(voter, inputs);
     return why === undefined ? [] : [{ id: voter.id, why }];
   });
   const [first] = lost;
@@ -96,15 +96,15 @@ export function planVoters(members: readonly Candidate[], circumstances: Circums
 }
 
 /** Moves a vote from a machine that sleeps to one that stays on. The successors vote first. */
-function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candidate[], circumstances: Circumstances): VoterStep {
-  const sleeper = voters.find(({ id, sleeps }) => sleeps && circumstances.pinned?.includes(id) !== true);
+function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candidate[], inputs: SelectionInputs): VoterStep {
+  const sleeper = voters.find(({ id, sleeps }) => sleeps && inputs.pinned?.includes(id) !== true);
   if (sleeper === undefined) return null;
   const count = voters.length;
   const wanted = count < 3 ? 4 - count : count % 2;
   const ids = count < CONFIG_LIMITS.votersMax ? choose(alwaysOn, voters, wanted) : [];
   if (ids.length > 0) return { kind: 'give', ids, why: 'it stays on, and another voter sleeps' };
   const hasSuccessor = count % 2 === 0 && voters.some(({ sleeps }) => !sleeps) && voters.every((voter) => voter === sleeper || voter.awayMs === 0);
-  return hasSuccessor ? farewellOf(sleeper, voters, circumstances, 'it sleeps, and other voters stay on') : null;
+  return hasSuccessor ? farewellOf(sleeper, voters, inputs, 'it sleeps, and other voters stay on') : null;
 }
 
 /** With an odd number of voters, adds the successor before a voter is removed, so that fault tolerance does not drop. */
@@ -114,21 +114,21 @@ function successorOf(count: number, spareCount: number, grow: (by: number, why: 
 }
 
 /** Removes a leaving voter once the others have a quorum without it. */
-function farewellOf(leaving: Candidate, voters: readonly Candidate[], { voters: ids, quorum }: Circumstances, why: string): VoterStep {
+function farewellOf(leaving: Candidate, voters: readonly Candidate[], { voters: ids, quorum }: SelectionInputs, why: string): VoterStep {
   const rest = ids.filter((id) => id !== leaving.id);
   const up = voters.filter((voter) => voter !== leaving && voter.awayMs === 0).length;
   return rest.length > 0 && up >= quorumOf({ voters: rest, learners: [], quorum }) ? { kind: 'take', ids: [leaving.id], why } : null;
 }
 
 /** Whether a member may become a voter automatically. */
-export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, dayMs }: Pick<Circumstances, 'scoreMin' | 'ageMs' | 'dayMs'>): boolean {
+export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, dayMs }: Pick<SelectionInputs, 'scoreMin' | 'ageMs' | 'dayMs'>): boolean {
   if (member === undefined) return false;
   const { mayVote, score, steadyMs, upMs, isSound, isVerified } = member;
   return mayVote && isSound && (isVerified || (score >= scoreMin && steadyMs >= Math.min(dayMs, ageMs / 3) && upMs >= dayMs / 144));
 }
 
 /** Why a voter should be replaced, if it should. */
-function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: Circumstances): string | undefined {
+function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: SelectionInputs): string | undefined {
   if (awayMs >= dayMs / 24) return 'has been offline for a long time';
   if (awayMs > 0 && isLeaving) return 'was switched off while drained';
   return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is no longer trusted' : undefined;

@@ -15,7 +15,7 @@ export interface CommittedNotice {
 }
 
 /** The end of the committed log, and the configuration there. */
-export interface Believed {
+export interface CommittedEnd {
   /** The term of the last committed entry, if known. */
   readonly term?: number;
   readonly index: number;
@@ -29,7 +29,7 @@ export interface Believed {
  * How many pending entries are committed. `alone` means that the last trusted voters cannot be asked. The signatures then lead from the former voters to the
  * current ones, who must be as many.
  */
-export function believable(believed: Believed, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>, alone = false): number {
+export function believable(believed: CommittedEnd, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>, alone = false): number {
   const vouchers = vouchedFor(believed, pending, notices);
   const voicesOf = (by: Configuration, sealed: SealedEntry): number =>
     Math.max(by.voters.filter((voter) => (vouchers.get(voter) ?? 0) >= sealed.entry.index).length, isOnly(by, sealed) ? 1 : 0);
@@ -71,7 +71,7 @@ function isOnly(config: Configuration, { entry }: SealedEntry): boolean {
 }
 
 /** For each voter, the index up to which its notice confirms this chain. A notice about another chain confirms nothing. */
-function vouchedFor(believed: Believed, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>): ReadonlyMap<string, number> {
+function vouchedFor(believed: CommittedEnd, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>): ReadonlyMap<string, number> {
   const out = new Map<string, number>();
   for (const [voter, { commit, digest }] of notices) {
     const own = commit === believed.index ? believed.digest : pending[commit - believed.index - 1]?.digest;

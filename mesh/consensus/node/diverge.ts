@@ -2,7 +2,7 @@
 import type { Instant } from '#core/time/time.ts';
 import { maybeFetch } from './fetch.ts';
 import type { HistoryStep } from './history-watch.ts';
-import type { Parting } from './log-effects.ts';
+import type { Fork } from './log-effects.ts';
 import type { LogReplica } from './log-replica.ts';
 import { maybeServe } from './serve.ts';
 import { commitObserved, maybeKeepSnapshot } from './snapshots.ts';
@@ -23,17 +23,17 @@ export function followHistoryStep(replica: LogReplica, step: HistoryStep | undef
       return maybeFetch(replica, step.peer, now);
     case 'tell':
       return void replica.out.send.push({ to: step.peer, message: replica.notice });
-    case 'parted':
-      return void replica.out.parted.push(step.parting);
+    case 'forked':
+      return void replica.out.forks.push(step.fork);
     case 'covered':
       return void replica.out.events.push({ kind: 'history-covered', from: step.peer });
     case 'replace':
-      return replaceHistory(replica, step.parting, now);
+      return replaceHistory(replica, step.fork, now);
   }
 }
 
 /** Replaces the local history from the point of divergence with the peer's. */
-function replaceHistory(replica: LogReplica, { common, theirs }: Parting, now: Instant): void {
+function replaceHistory(replica: LogReplica, { common, theirs }: Fork, now: Instant): void {
   const { hard } = replica.journal;
   const dropped = replica.log.cut(common);
   replica.machine = null;

@@ -9,8 +9,8 @@ import type { SealedEntry } from '../log.ts';
 import { configurationIn } from '../raft/config-history.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
 import type { CommittedLog } from './committed-log.ts';
-import type { LogFault, Parting } from './log-effects.ts';
-import { believable, type Believed, type CommittedNotice } from './commit-rule.ts';
+import type { LogFault, Fork } from './log-effects.ts';
+import { believable, type CommittedEnd, type CommittedNotice } from './commit-rule.ts';
 import { type Claim, type LogKeyPort, OtherHistory, weigh } from './other-history.ts';
 
 export interface HistoryWatchOptions {
@@ -30,27 +30,27 @@ export type HistoryStep =
   | { readonly kind: 'follow'; readonly peer: string }
   /** The peer's history loses. Send it our position, so that it finds out. */
   | { readonly kind: 'tell'; readonly peer: string }
-  | { readonly kind: 'parted'; readonly parting: Parting }
+  | { readonly kind: 'forked'; readonly fork: Fork }
   /** The divergence lies in compacted entries, so the histories cannot be compared. */
   | { readonly kind: 'covered'; readonly peer: string }
-  | { readonly kind: 'replace'; readonly parting: Parting };
+  | { readonly kind: 'replace'; readonly fork: Fork };
 
 export class HistoryWatch {
   readonly #options: HistoryWatchOptions;
   #other: { readonly history: OtherHistory; readonly askedAt: Millis } | null = null;
-  #parting: Parting | null = null;
+  #fork: Fork | null = null;
   /** Peers already reported, so that each is reported once. */
   readonly #covered = new Set<string>();
   /** A divergence in which neither history has a quorum yet, with when it began and when it was last checked. */
-  #undecided: { readonly parting: Parting; readonly since: Millis; readonly lookedAt: Millis } | null = null;
+  #undecided: { readonly fork: Fork; readonly since: Millis; readonly lookedAt: Millis } | null = null;
 
   constructor(options: HistoryWatchOptions) {
     this.#options = options;
   }
 
   /** A peer's divergent history, until one of the two is chosen. */
-  get parting(): Parting | null {
-    return this.#parting;
+  get fork(): Fork | null {
+    return this.#fork;
   }
 
   /** Peers whose history cannot be compared with the local one. */
@@ -66,18 +66,18 @@ export class HistoryWatch {
   isOver(peer: string, gone: boolean): void {
     this.#covered.delete(peer);
     if (gone && this.isAsked(peer)) this.#other = null;
-    if (!gone && this.#parting?.from === peer) this.#parting = null;
+    if (!gone && this.#fork?.from === peer) this.#fork = null;
   }
 
   settled(): void {
-    this.#parting = null;
+    this.#fork = null;
   }
 
   /** Starts examining a peer whose log differs at or after `index`. */
   lookInto(from: string, index: number, now: Instant): HistoryStep | undefined {
     const { mono } = now;
-    const { parting, lookedAt } = this.#undecided ?? { parting: null, lookedAt: mono };
-    if (parting?.from === from && mono - lookedAt < LIMITS.otherMsMax) return this.#weigh(parting, now);
+    const { fork, lookedAt } = this.#undecided ?? { fork: null, lookedAt: mono };
+    if (fork?.from === from && mono - lookedAt < LIMITS.otherMsMax) return this.#compare(fork, now);
     if (this.#other !== null && mono - this.#other.askedAt < LIMITS.otherMsMax) return undefined;
     const { crypto, log } = this.#options;
     const [length, first] = [log.lastIndex, log.snapshot?.stored.base.index ?? 0];
@@ -106,50 +106,50 @@ export class HistoryWatch {
     const taken = history.take(entries, length);
     if (taken === 'more') return this.#ask(history, now.mono);
     this.#other = null;
-    if (taken === 'whole') return this.#weigh({ from: history.from, common: history.common, theirs: history.entries, keys: history.keys }, now);
+    if (taken === 'whole') return this.#compare({ from: history.from, common: history.common, theirs: history.entries, keys: history.keys }, now);
     const why = `log entry ${history.wants} does not follow from the mesh's own, or is not signed by an authorised voter`;
     return taken === 'forged' ? { kind: 'fault', fault: { from: history.from, why } } : { kind: 'follow', peer: history.from };
   }
 
   /** Compares the histories again after the set of trusted voters has changed. */
   reconsider(now: Instant): HistoryStep | undefined {
-    return this.#parting === null ? undefined : this.#weigh(this.#parting, now);
+    return this.#fork === null ? undefined : this.#compare(this.#fork, now);
   }
 
-  #weigh(parting: Parting, now: Instant): HistoryStep | undefined {
+  #compare(fork: Fork, now: Instant): HistoryStep | undefined {
     const { log, words } = this.#options;
-    const { from, common } = parting;
+    const { from, common } = fork;
     // The voters from before a repair cannot undo it, whatever their number (C-57).
     if (common < (log.repairs.at(-1)?.entry.index ?? 0)) return undefined;
     const config = log.configAt(common);
     const believed = { index: common, digest: log.digestAt(common) ?? NO_BASE.digest, config };
-    const theirs = parting.theirs.slice(0, believable(believed, parting.theirs, words()));
-    const counts = config.voters.length > 1 ? this.#chooseByQuorum(believed, parting, theirs, now) : this.#weighClaims(config.voters[0], parting, theirs);
-    if (counts === 'theirs') return { kind: 'replace', parting: { ...parting, theirs } };
+    const theirs = fork.theirs.slice(0, believable(believed, fork.theirs, words()));
+    const counts = config.voters.length > 1 ? this.#chooseByQuorum(believed, fork, theirs, now) : this.#compareClaims(config.voters[0], fork, theirs);
+    if (counts === 'theirs') return { kind: 'replace', fork: { ...fork, theirs } };
     if (counts === 'ours') return { kind: 'tell', peer: from };
-    if (counts === 'later' || this.#parting === parting) return undefined;
-    this.#parting = parting;
-    return { kind: 'parted', parting };
+    if (counts === 'later' || this.#fork === fork) return undefined;
+    this.#fork = fork;
+    return { kind: 'forked', fork };
   }
 
-  #weighClaims(voter: string | undefined, parting: Parting, theirs: readonly SealedEntry[]): 'ours' | 'theirs' | 'later' | undefined {
+  #compareClaims(voter: string | undefined, fork: Fork, theirs: readonly SealedEntry[]): 'ours' | 'theirs' | 'later' | undefined {
     const { isVoiceless, log } = this.#options;
     const b = theirs.at(-1);
     if (log.lastIndex === 0 || b === undefined) return 'later';
     const keysOf = (keys: LogKeyPort): number => (voter === undefined ? 0 : keys.keyCount(voter));
     const ours: Claim = { ...log.end, keys: keysOf(log.keys) };
-    const counts = weigh(ours, { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(parting.keys) }, isVoiceless());
+    const counts = weigh(ours, { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(fork.keys) }, isVoiceless());
     // Once there are several voters, the owner's decision on one of them does not start a later term (C-67).
     const grown = theirs.flatMap(({ entry }) => configurationIn(entry) ?? []).at(-1);
     return counts ?? (log.config.voters.length === 1 && grown !== undefined && grown.voters.length > 1 ? 'theirs' : undefined);
   }
 
   /** With several voters, the history that a quorum holds wins. No single key decides. */
-  #chooseByQuorum(believed: Believed, parting: Parting, theirs: readonly SealedEntry[], { mono }: Instant): 'ours' | 'theirs' | 'later' | undefined {
+  #chooseByQuorum(believed: CommittedEnd, fork: Fork, theirs: readonly SealedEntry[], { mono }: Instant): 'ours' | 'theirs' | 'later' | undefined {
     const { log, words } = this.#options;
     const counts = theirs.length > 0 ? 'theirs' : believable(believed, log.behind(believed.index), words()) > 0 ? 'ours' : undefined;
     const before = this.#undecided;
-    this.#undecided = counts === undefined ? { parting, since: before?.since ?? mono, lookedAt: before?.parting === parting ? before.lookedAt : mono } : null;
+    this.#undecided = counts === undefined ? { fork, since: before?.since ?? mono, lookedAt: before?.fork === fork ? before.lookedAt : mono } : null;
     // More commit notices may still arrive.
     return counts === undefined && mono - (before?.since ?? mono) < LIMITS.undecidedMsMax ? 'later' : counts;
   }

@@ -23,7 +23,7 @@ export interface LogOutput {
   readonly restored: readonly LogState[];
   /** Handle these before applying other entries. */
   readonly replaced: readonly Replaced[];
-  readonly parted: readonly Parting[];
+  readonly forks: readonly Fork[];
   /** Newly committed entries, in order. Skip those marked `again`, which repeat a proposal. After one marked `capture`, hand back the state. */
   readonly committed: readonly { readonly sealed: SealedEntry; readonly again: boolean; readonly capture: boolean }[];
   /** Uncommitted entries that a new leader has overwritten. */
@@ -41,7 +41,7 @@ export interface LogFault {
 }
 
 /** A peer's divergent history, while neither history has been chosen (C-40). */
-export interface Parting {
+export interface Fork {
   readonly from: string;
   /** The number of entries in common. */
   readonly common: number;
@@ -68,7 +68,7 @@ export const noOutput = (): { -readonly [Key in keyof LogOutput]: LogOutput[Key]
   send: [],
   restored: [],
   replaced: [],
-  parted: [],
+  forks: [],
   committed: [],
   discarded: [],
   faults: [],

@@ -90,17 +90,17 @@ export class LogReplica {
   }
 
   get term(): number {
-    return this.machine?.term ?? Math.max(this.#newestWord?.term ?? 0, this.log.end.term);
+    return this.machine?.term ?? Math.max(this.#latestAnnouncement?.term ?? 0, this.log.end.term);
   }
 
   get leader(): string | null {
     const [only, second] = this.appended.voters;
     if (only !== undefined && second === undefined) return only;
-    return this.machine === null ? (this.#newestWord?.leader ?? null) : this.machine.leader;
+    return this.machine === null ? (this.#latestAnnouncement?.leader ?? null) : this.machine.leader;
   }
 
   /** The highest term that a voter has announced, and its leader. */
-  get #newestWord(): { readonly term: number; readonly leader: string | null } | undefined {
+  get #latestAnnouncement(): { readonly term: number; readonly leader: string | null } | undefined {
     let newest: { readonly term: number; readonly leader: string | null } | undefined;
     for (const [from, word] of this.notices) {
       if (!this.isVoter(from) || (newest !== undefined && word.term < newest.term)) continue;

@@ -3,7 +3,7 @@ import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { type Configuration, isVoter } from '../config/configuration.ts';
 import type { ProposalKey, SealedEntry } from '../log.ts';
 import type { LogState, OpenSnapshot } from './committed-log.ts';
-import type { Parting } from './log-effects.ts';
+import type { Fork } from './log-effects.ts';
 import type { MeshLogOptions } from './log-options.ts';
 import type { LogReplica } from './log-replica.ts';
 
@@ -146,8 +146,8 @@ export class LogView {
   }
 
   /** A peer's divergent history, until one of the two is chosen. */
-  get parting(): Parting | null {
-    return this.replica.histories.parting;
+  get fork(): Fork | null {
+    return this.replica.histories.fork;
   }
 
   /** Peers whose divergent history cannot be compared with the local one (C-59). */

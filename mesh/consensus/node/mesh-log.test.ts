@@ -140,25 +140,25 @@ describe('the log with one voter', () => {
         output = log.step(append(options.other.entriesFrom(asked[0]!, 2_000), options.other.commitIndex), at(turn));
         outputs.push(output);
       }
-      return { log, outputs, replaced: outputs.flatMap(({ replaced }) => replaced), parted: outputs.flatMap(({ parted }) => parted) };
+      return { log, outputs, replaced: outputs.flatMap(({ replaced }) => replaced), forks: outputs.flatMap(({ forks }) => forks) };
     }
 
     test('while nobody has said which counts it keeps its own, and blames nobody', () => {
-      const { log, outputs, replaced, parted } = meet({ other: theirs });
+      const { log, outputs, replaced, forks } = meet({ other: theirs });
       expect(outputs.flatMap(({ faults }) => faults)).toEqual([]);
       expect(replaced).toEqual([]);
-      expect(parted).toMatchObject([{ from: 'peer', common: 10 }]);
-      expect(parted[0]!.theirs.map(({ digest }) => digest)).toEqual(theirs.committed.slice(10).map(({ digest }) => digest));
+      expect(forks).toMatchObject([{ from: 'peer', common: 10 }]);
+      expect(forks[0]!.theirs.map(({ digest }) => digest)).toEqual(theirs.committed.slice(10).map(({ digest }) => digest));
       expect(log.head).toEqual(ours.head);
-      expect(log.parting).toBe(parted[0]);
+      expect(log.fork).toBe(forks[0]);
     });
 
     test('C-41: the one that the owner has settled goes on in a later term, and replaces ours, however long ours is', () => {
       const settled = logOf(voter, theirs.committed.slice(0, 11));
       const output = settled.assertOwn(at(0));
       expect(output.committed).toMatchObject([{ sealed: { entry: { kind: 'raft-noop', term: 2 } } }]);
-      const { log, outputs, replaced, parted } = meet({ other: settled });
-      expect(parted).toEqual([]);
+      const { log, outputs, replaced, forks } = meet({ other: settled });
+      expect(forks).toEqual([]);
       expect(replaced).toMatchObject([{ common: 10, dropped: ours.committed.slice(10) }]);
       expect(log.head).toEqual(settled.head);
       expect(outputs.flatMap(({ persist }) => persist)).toEqual([{ kind: 'rewrite', records: settled.committed.map((sealed) => packEntry(sealed)) }]);
@@ -182,7 +182,7 @@ describe('the log with one voter', () => {
       log.step({ kind: 'linked', peer: from, commit: 0 }, at(30));
       log.step({ kind: 'receive', from, bytesMax: 4_096, message: { kind: 'committed', term: 1, commit, digest: other.head, leader: from } }, at(30));
       for (let turn = 0; turn < 2; turn += 1) log.step({ ...append(other.committed, commit), from }, at(31));
-      expect([log.head, log.parting]).toEqual([other.head, null]);
+      expect([log.head, log.fork]).toEqual([other.head, null]);
       expect(meet({ other: ours, own: other }).replaced).toEqual([]);
     });
 
@@ -198,9 +198,9 @@ describe('the log with one voter', () => {
       const forgery = forged({ ...last.entry, index: last.entry.index + 1, previous: last.digest });
       const entries = [...theirs.committed, forgery];
       const liar = { commitIndex: entries.length, head: forgery.digest, entriesFrom: (index: number) => entries.slice(index - 1) };
-      const { log, outputs, replaced, parted } = meet({ other: liar });
+      const { log, outputs, replaced, forks } = meet({ other: liar });
       expect(outputs.flatMap(({ faults }) => faults)).toMatchObject([{ from: 'peer' }]);
-      expect([replaced, parted]).toEqual([[], []]);
+      expect([replaced, forks]).toEqual([[], []]);
       expect(log.head).toEqual(ours.head);
     });
   });

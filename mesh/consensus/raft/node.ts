@@ -137,7 +137,7 @@ export class RaftNode {
   #append: SealedEntry[] = [];
   #snapshot: StoredSnapshot | null = null;
   /** Built on demand. */
-  #parcel: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
+  #encodedSnapshot: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
   /** The last log index of each unconfirmed write. */
   #unconfirmed: { readonly id: number; lastIndex: number }[] = [];
   #held: { readonly after: number; readonly to: ServerId; readonly message: ConsensusMessage }[] = [];
@@ -185,8 +185,8 @@ export class RaftNode {
   get parcel(): Uint8Array {
     const { snapshot } = this;
     if (snapshot === null || snapshot.proof.length === 0) return NOTHING_TO_SEND;
-    if (this.#parcel?.of !== snapshot) this.#parcel = { of: snapshot, bytes: packSnapshot(snapshot) };
-    return this.#parcel.bytes;
+    if (this.#encodedSnapshot?.of !== snapshot) this.#encodedSnapshot = { of: snapshot, bytes: packSnapshot(snapshot) };
+    return this.#encodedSnapshot.bytes;
   }
 
   get config(): Configuration {

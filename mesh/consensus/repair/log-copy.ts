@@ -30,7 +30,7 @@ export class LogCopy implements WholeLog {
   wants: Fetch = { kind: 'fetch', from: 1 };
   readonly #options: CopyOptions;
   readonly #length: number;
-  readonly #ferry = new SnapshotTransfer();
+  readonly #transfer = new SnapshotTransfer();
   #keys: LogKeyPort;
   #bytes = 0;
 
@@ -72,7 +72,7 @@ export class LogCopy implements WholeLog {
     const offset = this.wants.kind === 'fetch-snapshot' && this.wants.index === part.index ? this.wants.offset : 0;
     if (part.index <= endOf(this).index || part.offset !== offset || part.piece.length === 0) return 'stale';
     this.#bytes += part.piece.length;
-    const taken = this.#ferry.take(part);
+    const taken = this.#transfer.take(part);
     if (!(taken instanceof Uint8Array)) {
       this.wants = { kind: 'fetch-snapshot', ...taken };
       return 'more';

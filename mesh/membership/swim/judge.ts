@@ -36,7 +36,7 @@ export class Judge {
   /** Under suspicion, or unstable: those with a deadline. */
   readonly #watched = new Set<string>();
   /** When each member's last counted accusation of this node arrived. */
-  readonly #blamedAt = new Map<string, Millis>();
+  readonly #accusedAt = new Map<string, Millis>();
   #version: Version;
   #members = 1;
   #verdicts: Verdicts = empty();
@@ -63,7 +63,7 @@ export class Judge {
   /** Forgets a former member. */
   strike(id: string): void {
     this.#watched.delete(id);
-    this.#blamedAt.delete(id);
+    this.#accusedAt.delete(id);
   }
 
   /** Returns and clears the accumulated effects. */
@@ -136,9 +136,9 @@ export class Judge {
       case 'accuse':
         return this.#onAccusation(update, now);
       case 'farewell':
-        return this.#onFarewell(update, from, direct, now);
+        return this.#onLeave(update, from, direct, now);
       case 'shaky':
-        return this.#onShaky(update, now);
+        return this.#onUnstable(update, now);
     }
   }
 
@@ -170,7 +170,7 @@ export class Judge {
           this.#table.change(id, (kept) => this.#suspect(id, kept, now, 'silent since others suspect it'));
         continue;
       }
-      this.#table.change(id, (kept) => this.#runOut(id, kept, now));
+      this.#table.change(id, (kept) => this.#expireSuspicion(id, kept, now));
     }
   }
 
@@ -182,7 +182,7 @@ export class Judge {
       });
   }
 
-  #runOut(id: string, row: Row, now: Millis): void {
+  #expireSuspicion(id: string, row: Row, now: Millis): void {
     const seconds = ((now - row.suspectAt) / 1_000).toFixed(1);
     // Direct contact outweighs reports. The member refutes them itself.
     if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs) return this.#become(id, row, 'up', now, 'heard directly, whatever others say');
@@ -229,7 +229,7 @@ export class Judge {
     return true;
   }
 
-  #onFarewell({ id, version, forGood }: Extract<Update, { kind: 'farewell' }>, from: string, direct: boolean, now: Millis): boolean {
+  #onLeave({ id, version, forGood }: Extract<Update, { kind: 'farewell' }>, from: string, direct: boolean, now: Millis): boolean {
     const known = this.#table.peek(id);
     const order = compareVersions(version, known.version);
     if (order < 0 || (order === 0 && (known.state === 'left' || (known.state === 'stopped' && !forGood)))) return false;
@@ -262,11 +262,11 @@ export class Judge {
   /** Records that this node finds the member's answers late. */
   shaky(id: string, now: Millis): void {
     const update = { kind: 'shaky', id, version: this.#table.version(id), by: this.#self } as const;
-    if (this.#onShaky(update, now)) this.#verdicts.news.push(update);
+    if (this.#onUnstable(update, now)) this.#verdicts.news.push(update);
   }
 
   /** Two reporters rule out a bad link on the reporter's side. In a mesh of two, one is enough. */
-  #onShaky({ id, version, by }: Extract<Update, { kind: 'shaky' }>, now: Millis): boolean {
+  #onUnstable({ id, version, by }: Extract<Update, { kind: 'shaky' }>, now: Millis): boolean {
     const known = this.#table.peek(id);
     const recent = known.shakyBy.filter(({ at }) => now - at < LIMITS.unstableMs);
     if (compareVersions(version, known.version) < 0 || by === id) return false;
@@ -288,8 +288,8 @@ export class Judge {
     this.#version = versionAbove(update.version);
     this.#setOwn();
     // Count repeated accusations from one member once, or it could slow every node's failure detection.
-    if (update.kind === 'accuse' && now - (this.#blamedAt.get(from) ?? Number.NEGATIVE_INFINITY) >= LIMITS.unstableMs) {
-      this.#blamedAt.set(from, now);
+    if (update.kind === 'accuse' && now - (this.#accusedAt.get(from) ?? Number.NEGATIVE_INFINITY) >= LIMITS.unstableMs) {
+      this.#accusedAt.set(from, now);
       this.#health.bad();
     }
     this.#verdicts.news.push(this.own);

@@ -10,7 +10,7 @@ import { Isolation } from './isolation.ts';
 import { Judge, type MemberChange } from './judge.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import type { SwimMessage, Update } from './messages.ts';
-import { News } from './news.ts';
+import { BroadcastQueue } from './broadcast-queue.ts';
 import { type ProbeFailure, Prober, type ProbeStep, Relays, shuffled } from './probe.ts';
 import { doublings } from './suspicion.ts';
 import { Sync } from './sync.ts';
@@ -64,7 +64,7 @@ export class Swim {
   readonly #judge: Judge;
   readonly #prober: Prober;
   readonly #relays = new Relays();
-  readonly #news = new News();
+  readonly #news = new BroadcastQueue();
   readonly #sync: Sync;
   readonly #links = new Set<string>();
   /** Recently ended links, which are probably being redialled. */
@@ -178,11 +178,11 @@ export class Swim {
     const { steps, failures } = this.#prober.tick(now, this.#view, (id) => this.#heardAt(id), this.#health.multiplier);
     for (const step of steps) this.#probe(step, now);
     for (const failure of failures) this.#onFailure(failure, now);
-    for (const { asker, number } of this.#relays.tick(now)) this.#say(asker, { kind: 'nack', number, updates: [] });
+    for (const { asker, number } of this.#relays.tick(now)) this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
     this.#settle(now);
     const comparison = this.#sync.tick(now, this.#links, this.#directory);
     if (comparison !== undefined) this.#out.send.push(comparison);
-    if (!this.#news.isEmpty) this.#tellNews(now);
+    if (!this.#news.isEmpty) this.#sendUpdates(now);
   }
 
   /** Turns the judge's effects into gossip, state changes and probes. */
@@ -202,7 +202,7 @@ export class Swim {
     if ('updates' in message) for (const update of message.updates) this.#onUpdate(update, from, now);
     switch (message.kind) {
       case 'probe':
-        return this.#say(from, { kind: 'ack', number: message.number, updates: this.#against(from, now) });
+        return this.#sendWithUpdates(from, { kind: 'ack', number: message.number, updates: this.#against(from, now) });
       case 'ack': {
         if (this.#prober.answered(message.number, from) !== undefined) this.#health.good();
         return;
@@ -215,7 +215,7 @@ export class Swim {
         return;
       case 'digest': {
         const rows = this.#sync.answer(message, this.#directory, now);
-        if (rows !== undefined) this.#tellRows(from, rows, now);
+        if (rows !== undefined) this.#sendRows(from, rows, now);
         return;
       }
       case 'rows': {
@@ -226,7 +226,7 @@ export class Swim {
         }
         if (message.answer) {
           const buckets = message.buckets.slice(0, LIMITS.syncBucketsPerTime);
-          this.#tellRows(from, { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false }, now);
+          this.#sendRows(from, { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false }, now);
         }
         // If nothing was learned, the two nodes may have different member lists, which only the log can reconcile.
         if (learnt) this.#sync.found(from, now);
@@ -240,7 +240,8 @@ export class Swim {
     if (!this.#directory.has(update.id) || ('by' in update && !this.#directory.has(update.by))) return;
     const isNews = this.#judge.onUpdate(update, from, now);
     // The accuser has missed this node's latest refutation, so send it again.
-    if (update.id === this.#self && update.kind !== 'alive' && update.kind !== 'shaky') return this.#say(from, { kind: 'news', updates: [this.#judge.own] });
+    if (update.id === this.#self && update.kind !== 'alive' && update.kind !== 'shaky')
+      return this.#sendWithUpdates(from, { kind: 'news', updates: [this.#judge.own] });
     if (isNews) this.#news.add(update, from);
     else this.#news.knows(update, from);
   }
@@ -249,7 +250,7 @@ export class Swim {
     if (!this.#directory.has(from)) return;
     this.#isolation.heard(now);
     if (this.#prober.heard(from)) this.#health.good();
-    for (const { asker, number } of this.#relays.answered(from, undefined)) this.#say(asker, { kind: 'ack', number, updates: [] });
+    for (const { asker, number } of this.#relays.answered(from, undefined)) this.#sendWithUpdates(asker, { kind: 'ack', number, updates: [] });
     this.#judge.heard(from, now);
     if (this.#isolation.holds(now) && this.#view.every((id) => this.#table.state(id) === 'up')) this.#isolation.end();
   }
@@ -261,7 +262,7 @@ export class Swim {
     const against = this.#against(id, now);
     if (this.#prober.heard(id)) this.#health.good();
     this.#judge.linked(id, incarnation, now);
-    for (const number of this.#relays.numbersFor(id)) this.#say(id, { kind: 'probe', number, updates: [] });
+    for (const number of this.#relays.numbersFor(id)) this.#sendWithUpdates(id, { kind: 'probe', number, updates: [] });
     this.#out.send.push({ to: id, message: { kind: 'news', updates: [this.#judge.own, ...against] } });
     this.#sync.soon(id, now);
   }
@@ -280,7 +281,7 @@ export class Swim {
 
   #onDialFailed(id: string, refused: boolean, now: Millis): void {
     if (!refused || this.#links.has(id) || !this.#directory.has(id)) return;
-    for (const { asker, number } of this.#relays.refused(id)) this.#say(asker, { kind: 'nack', number, updates: [] });
+    for (const { asker, number } of this.#relays.refused(id)) this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
     // Handle only the first refusal.
     if (!this.#isHere(id) || this.#table.peek(id).own === 'refused') return;
     this.#prober.begin(id, now);
@@ -302,7 +303,7 @@ export class Swim {
 
   #probe({ target, number, indirect }: ProbeStep, now: Millis): void {
     const linked = this.#links.has(target);
-    if (linked) this.#say(target, { kind: 'probe', number, updates: this.#against(target, now) });
+    if (linked) this.#sendWithUpdates(target, { kind: 'probe', number, updates: this.#against(target, now) });
     else this.#out.dial.push(target);
     if (linked && !indirect) return;
     const able = shuffled([...this.#links], this.#rng).filter((id) => id !== target && this.#table.state(id) === 'up');
@@ -312,7 +313,7 @@ export class Swim {
     able.sort((a, b) => Number(close.has(b)) - Number(close.has(a)));
     for (const helper of able.filter((id) => hubs.length === 0 || close.has(id)).slice(0, LIMITS.helpersMax)) {
       this.#prober.asked(target, helper);
-      this.#say(helper, { kind: 'ask', number, target, updates: [] });
+      this.#sendWithUpdates(helper, { kind: 'ask', number, target, updates: [] });
     }
     this.#prober.askedAll(target, now);
   }
@@ -343,7 +344,7 @@ export class Swim {
     if (target === this.#self || !this.#directory.has(target)) return;
     const own = this.#relays.add(asker, number, target, now, this.#health.multiplier);
     if (own === undefined) return;
-    if (this.#links.has(target)) this.#say(target, { kind: 'probe', number: own, updates: this.#against(target, now) });
+    if (this.#links.has(target)) this.#sendWithUpdates(target, { kind: 'probe', number: own, updates: this.#against(target, now) });
     else this.#out.dial.push(target);
   }
 
@@ -355,24 +356,24 @@ export class Swim {
   }
 
   /** Sends a message, with queued updates piggybacked. */
-  #say(to: string, message: Extract<SwimMessage, { updates: readonly Update[] }>): void {
+  #sendWithUpdates(to: string, message: Extract<SwimMessage, { updates: readonly Update[] }>): void {
     if (!this.#links.has(to)) return;
     const news = this.#news.take(to, this.#repeatsMax);
     const updates = [...message.updates, ...news].slice(0, LIMITS.newsPerMessageMax);
     this.#out.send.push({ to, message: { ...message, updates } });
   }
 
-  #tellRows(to: string, message: Extract<SwimMessage, { kind: 'rows' }>, now: Millis): void {
+  #sendRows(to: string, message: Extract<SwimMessage, { kind: 'rows' }>, now: Millis): void {
     const rows = this.#isolation.holds(now) ? message.rows.filter(({ state }) => state !== 'down') : message.rows;
     this.#out.send.push({ to, message: { ...message, rows } });
   }
 
-  #tellNews(now: Millis): void {
+  #sendUpdates(now: Millis): void {
     // A refutation races the suspicion's timeout, so it goes to all links at once.
     const urgent = now >= this.#contradictionsAt ? this.#due(true) : [];
     if (urgent.length > 0) {
       this.#contradictionsAt = now + LIMITS.contradictionPeriodMs;
-      for (const to of urgent) this.#say(to, { kind: 'news', updates: [] });
+      for (const to of urgent) this.#sendWithUpdates(to, { kind: 'news', updates: [] });
     }
     if (now < this.#newsAt) return;
     const due = this.#due(false);
@@ -381,7 +382,7 @@ export class Swim {
       return;
     }
     this.#newsAt = now + LIMITS.newsPeriodMs;
-    for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout)) this.#say(to, { kind: 'news', updates: [] });
+    for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout)) this.#sendWithUpdates(to, { kind: 'news', updates: [] });
   }
 
   /** The links that have unsent updates. */

@@ -5,7 +5,7 @@
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
-import { Steadiness } from './steadiness.ts';
+import { LatenessTracker } from './lateness.ts';
 
 const STEPS = 4;
 /** Replaces the probe number once the last probe was answered. */
@@ -53,7 +53,7 @@ export class Prober {
   readonly #rounds = new Map<string, Round>();
   /** The last probe of each member in the view. */
   readonly #asked = new Map<string, { readonly number: number; readonly at: Millis }>();
-  readonly #steadiness = new Steadiness();
+  readonly #lateness = new LatenessTracker();
   /** Each member's smoothed round-trip time. */
   readonly #roundTrips = new Map<string, Millis>();
   #nextAt: Millis;
@@ -117,11 +117,11 @@ export class Prober {
     const asked = this.#asked.get(from);
     if (asked?.number !== number) return false;
     this.#asked.set(from, { number: ANSWERED, at: asked.at });
-    this.#steadiness.answered(from, now - asked.at);
+    this.#lateness.answered(from, now - asked.at);
     const sample = Math.min(LIMITS.probePeriodMs, now - asked.at);
     const known = this.#roundTrips.get(from) ?? sample;
     this.#roundTrips.set(from, known + (sample - known) / 4);
-    return this.#steadiness.isShaky(from);
+    return this.#lateness.isShaky(from);
   }
 
   /** An answer to probe `number` from the target or from a helper; the target, where it settles a round. */
@@ -173,7 +173,7 @@ export class Prober {
       this.#nextAt = now + LIMITS.probePeriodMs * multiplier;
       const target = this.#nextTarget(view, heardAt, now);
       if (target !== undefined) {
-        if ((this.#asked.get(target)?.number ?? ANSWERED) !== ANSWERED) this.#steadiness.answered(target, Number.POSITIVE_INFINITY);
+        if ((this.#asked.get(target)?.number ?? ANSWERED) !== ANSWERED) this.#lateness.answered(target, Number.POSITIVE_INFINITY);
         this.begin(target, now);
         this.#asked.set(target, { number: this.#number, at: now });
       }
@@ -199,7 +199,7 @@ export class Prober {
   /** Sets the members to monitor. */
   viewChanged(view: readonly string[]): void {
     const present = new Set(view);
-    this.#steadiness.keep(present);
+    this.#lateness.keep(present);
     for (const known of [this.#asked, this.#roundTrips]) for (const id of known.keys()) if (!present.has(id)) known.delete(id);
   }
 

@@ -5,9 +5,9 @@ import { LocalHealth } from './health.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import { Swim, type SwimOutput } from './machine.ts';
 import type { SwimMessage, Update } from './messages.ts';
-import { News } from './news.ts';
+import { BroadcastQueue } from './broadcast-queue.ts';
 import { Prober, Relays } from './probe.ts';
-import { Steadiness } from './steadiness.ts';
+import { LatenessTracker } from './lateness.ts';
 import { isSuspicious, suspicionMs } from './suspicion.ts';
 import { Sync } from './sync.ts';
 import { MemberTable } from './table.ts';
@@ -175,7 +175,7 @@ describe('suspicion', () => {
     const out = receive(swim, 'n0002', [{ kind: 'accuse', id: 'n0000', version: V1, by: 'n0004' }], 1_000);
     const said = out.send.flatMap(({ message }) => ('updates' in message ? message.updates : []));
     expect(said).toContainEqual({ kind: 'alive', id: 'n0000', version: { incarnation: 1, counter: 1 } });
-    const news = new News();
+    const news = new BroadcastQueue();
     for (let index = 0; index < 40; index += 1) news.add({ kind: 'alive', id: `x${index}`, version: V1 }, null);
     news.add({ kind: 'accuse', id: 'target', version: V1, by: 'n0001' }, null);
     expect(news.take('target', 9)[0]).toMatchObject({ kind: 'accuse', id: 'target' });
@@ -237,7 +237,7 @@ it('M-8 what was said before a node heard a member itself counts no longer', () 
 
 describe('telling', () => {
   it('M-9 a word goes over each link once, a bounded number of times, the least told first, in bounded messages', () => {
-    const news = new News();
+    const news = new BroadcastQueue();
     news.add({ kind: 'alive', id: 'old', version: V1 }, 'source');
     expect(news.hasFor('source')).toBe(false);
     expect(news.take('a', 3)).toHaveLength(1);
@@ -252,7 +252,7 @@ describe('telling', () => {
   });
 
   it('M-9 what supersedes a word takes its place', () => {
-    const news = new News();
+    const news = new BroadcastQueue();
     news.add({ kind: 'accuse', id: 'x', version: V1, by: 'a' }, null);
     news.add({ kind: 'accuse', id: 'x', version: V1, by: 'b' }, null);
     news.add({ kind: 'alive', id: 'x', version: { incarnation: 1, counter: 1 } }, null);
@@ -349,7 +349,7 @@ describe('telling', () => {
 
 describe('a bad line', () => {
   it('M-13 whose answers keep coming late is unstable once two find so, not dead; where most are late, it is our own line', () => {
-    const steadiness = new Steadiness();
+    const steadiness = new LatenessTracker();
     const answer = (id: string, tookMs: number): void => {
       for (let index = 0; index < LIMITS.lateWindow; index += 1) steadiness.answered(id, index % 2 === 0 ? 2 : tookMs);
     };

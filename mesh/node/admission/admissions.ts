@@ -342,15 +342,15 @@ export class Admissions {
     }
     const { entry } = decision;
     const established = this.lobbySessions.get(aidText(entry.aid))?.peer?.established;
-    if (old === null) return this.#letIn(id, entry, established);
+    if (old === null) return this.#admitFromLobby(id, entry, established);
     // Close the old identity first, so that the new one can take its name.
     this.#deps.proposals.commit({ kind: 'close', aid: old.aid, successor: entry.aid, by: this.#node.self.aid }, (failed) => {
       if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
-      this.#letIn(id, entry, established);
+      this.#admitFromLobby(id, entry, established);
     });
   }
 
-  #letIn(id: number, entry: LobbyEntry, established: Established | undefined): void {
+  #admitFromLobby(id: number, entry: LobbyEntry, established: Established | undefined): void {
     const { mesh } = this.#node;
     if (mesh === null) return;
     const view = requestView(entry);

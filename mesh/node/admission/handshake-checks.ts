@@ -148,7 +148,7 @@ export class HandshakeChecks {
 
   onHelloAnswer(session: Session, hello: Hello): Rejection | undefined {
     const expected = this.#node.mesh?.tag;
-    if (this.#isOvertaken(session)) return OVERTAKEN;
+    if (this.#isObsolete(session)) return OVERTAKEN;
     if (expected !== undefined)
       return bytesEqual(hello.meshTag, expected)
         ? this.#checkVersion(session)
@@ -165,7 +165,7 @@ export class HandshakeChecks {
   }
 
   /** Whether this join connection is obsolete because another one has completed the join. */
-  #isOvertaken(session: Session): boolean {
+  #isObsolete(session: Session): boolean {
     return session.mode !== 0 && this.#node.mesh !== null;
   }
 
@@ -176,7 +176,7 @@ export class HandshakeChecks {
 
   onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
     const context = this.#node.contextOf(session);
-    if (this.#isOvertaken(session)) return OVERTAKEN;
+    if (this.#isObsolete(session)) return OVERTAKEN;
     context.payload = payload;
     // Refuse only after the peer has received this side's payload, so that both ends can report it.
     context.relayed = this.#noteRelay(context, peer, payload);
@@ -225,7 +225,7 @@ export class HandshakeChecks {
     const known = mesh.member(peer.text);
     if (known === undefined && session.mode !== 0) {
       const verdict = this.#deps.admission.judgeApplicant(context, peer, payload);
-      this.#noteStranger(context, peer, verdict);
+      this.#recordUnknown(context, peer, verdict);
       return verdict;
     }
     const turnedAway = this.#checkMember(session, peer, payload);
@@ -238,7 +238,7 @@ export class HandshakeChecks {
   }
 
   /** Records an unknown identity, unless it was admitted by invitation or by an open mesh. */
-  #noteStranger(context: Connection, peer: PeerIdentity, verdict: PeerVerdict): void {
+  #recordUnknown(context: Connection, peer: PeerIdentity, verdict: PeerVerdict): void {
     if (this.#node.mesh?.member(peer.text) !== undefined) return;
     const machine = { key: context.machine, mac: context.mac, address: context.session.remote.host };
     this.#deps.connections.strangers.identity(machine, peer.text, this.#node.now);
@@ -248,7 +248,7 @@ export class HandshakeChecks {
   onAccepted(session: Session, peer: PeerIdentity, accept: Accept): PeerVerdict {
     const context = this.#node.contextOf(session);
     if (context.relayed !== null) return rejection('HS_FAIL', context.relayed);
-    if (this.#isOvertaken(session)) return OVERTAKEN;
+    if (this.#isObsolete(session)) return OVERTAKEN;
     if (this.#node.mesh === null) {
       const joiner = this.#deps.joining.joiner;
       if (joiner === null) return rejection('MESH_MISMATCH', 'this node no longer looks for a mesh');

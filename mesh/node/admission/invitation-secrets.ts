@@ -39,7 +39,7 @@ export class InvitationSecrets {
     this.#node = node;
     this.#deps = deps;
     deps.links.opened.on((peer, session) => this.#onLinkOpen(peer, session));
-    deps.gossip.handleFirstHand(GOSSIP_TOPIC.INVITATION, (peer, body) => this.#onTold(peer, body));
+    deps.gossip.handleFirstHand(GOSSIP_TOPIC.INVITATION, (peer, body) => this.#onSecrets(peer, body));
     deps.replica.restored.on(() => this.#onVotersChanged());
     deps.replica.changed.on((effect) => {
       if (effect.kind === 'token-revoked') this.#forget(effect.token.text);
@@ -62,7 +62,7 @@ export class InvitationSecrets {
   keep(id: string, psk: Uint8Array): void {
     this.#psks.set(id, psk);
     this.#hasNew = true;
-    for (const peer of this.#node.peers.values()) if (peer.session !== null) this.#tell(peer.session, peer, [[id, psk]]);
+    for (const peer of this.#node.peers.values()) if (peer.session !== null) this.#sendSecrets(peer.session, peer, [[id, psk]]);
   }
 
   #forget(id: string): void {
@@ -76,7 +76,7 @@ export class InvitationSecrets {
   }
 
   #onLinkOpen(peer: Peer, session: Session): void {
-    this.#tell(session, peer, [...this.#psks]);
+    this.#sendSecrets(session, peer, [...this.#psks]);
   }
 
   /** Sends the secrets to new voters, or deletes them if this node is no longer a voter. */
@@ -91,7 +91,7 @@ export class InvitationSecrets {
   }
 
   /** Secrets go only from voter to voter. Any holder could use them to admit machines. */
-  #tell(session: Session, peer: Peer, secrets: Secrets): void {
+  #sendSecrets(session: Session, peer: Peer, secrets: Secrets): void {
     const { mesh, self } = this.#node;
     if (secrets.length === 0 || mesh === null || !mesh.isVoter(peer.text) || !mesh.isVoter(self.text) || !this.#isClear(peer)) return;
     for (let at = 0; at < secrets.length; at += LIMITS.secretsPerMessageMax) {
@@ -105,7 +105,7 @@ export class InvitationSecrets {
     return peer.trust.standing === 'clear' && this.#deps.conflicts.view(peer.text) === null;
   }
 
-  #onTold(peer: Peer, body: Uint8Array): void {
+  #onSecrets(peer: Peer, body: Uint8Array): void {
     const { mesh, self } = this.#node;
     if (mesh === null || !mesh.isVoter(peer.text) || !mesh.isVoter(self.text)) return;
     const { size } = this.#psks;

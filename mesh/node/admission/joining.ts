@@ -36,7 +36,7 @@ export class Joining {
   readonly #deps: Dependencies;
   #joiner: Joiner | null = null;
   /** Mesh tags discovered before any join began. */
-  readonly #tagsInSight = new Map<string, { readonly address: Address; readonly at: Millis }>();
+  readonly #discoveredTags = new Map<string, { readonly address: Address; readonly at: Millis }>();
   #lobbyMesh: { readonly name: string; readonly member: string; readonly firstUse: boolean } | null = null;
   #awaitsLedger: { readonly command: number | null; readonly until: Millis } | null = null;
 
@@ -148,7 +148,7 @@ export class Joining {
       if (address === undefined) continue;
       if (options.peers.includes(text) || isLocalAddress(address.host)) this.#node.dials.addHint(address, mono);
     }
-    for (const [tag, { address }] of this.#tagsInSight)
+    for (const [tag, { address }] of this.#discoveredTags)
       if (this.#joiner.wants(/^[0-9a-f]{16}$/.test(tag) ? tag : null)) this.#node.dials.addHint(address, mono);
     if (this.#joiner.isAmbiguous) this.#joinAmbiguous();
   }
@@ -252,9 +252,9 @@ export class Joining {
       if (this.#joiner.rejected.has(addressText(address))) return;
       this.#joiner.onSighted(addressText(address), mono);
       this.#node.dials.addHint(address, mono);
-    } else if (meshTag !== null) this.#tagsInSight.set(meshTag, { address, at: mono });
-    if (meshTag === null && this.#joiner === null) this.#tagsInSight.set(addressText(address), { address, at: mono });
-    if (this.#tagsInSight.size > 512) this.#tagsInSight.clear();
+    } else if (meshTag !== null) this.#discoveredTags.set(meshTag, { address, at: mono });
+    if (meshTag === null && this.#joiner === null) this.#discoveredTags.set(addressText(address), { address, at: mono });
+    if (this.#discoveredTags.size > 512) this.#discoveredTags.clear();
   }
 
   get wakeAt(): Millis {

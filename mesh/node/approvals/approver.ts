@@ -83,7 +83,7 @@ export class Approver {
     for (const effect of effects) {
       if (effect.kind === 'requested') this.#heardAt.set(hex(effect.state.request.id), this.#node.now.mono);
       else if (effect.kind !== 'void' && effect.kind !== 'confirmed') this.#heardAt.delete(hex(effect.state.request.id));
-      this.#tell(effect, mesh);
+      this.#recordEvent(effect, mesh);
     }
     this.#consider(mesh);
   }
@@ -113,17 +113,18 @@ export class Approver {
     for (const number of this.#waiting.keys()) if (mesh.approvals.requests.get(number)?.phase !== 'open') this.#waiting.delete(number);
     if (open.length === 0) return;
     this.#wakeAt = Math.min(this.#wakeAt, this.#node.now.mono + LIMITS.approvalRepeatMs);
-    for (const state of open) this.#speak(state, mesh);
+    for (const state of open) this.#decideByPolicy(state, mesh);
     this.#propose(mesh);
   }
 
-  #speak(state: RequestState, mesh: MeshState): void {
+  #decideByPolicy(state: RequestState, mesh: MeshState): void {
     const { self } = this.#node;
     const { electorate } = mesh;
     const { request, order } = state;
-    if (voterOf(electorate, self.aid) === undefined || !hasSay(order, self.aid, electorate) || this.#ownWord(state, mesh) !== undefined) return;
+    if (voterOf(electorate, self.aid) === undefined || !hasSay(order, self.aid, electorate) || this.#ownDecision(state, mesh) !== undefined) return;
     const isOwn = bytesEqual(request.host, self.aid);
-    if (isOwn && adminsNeeded(mesh.approvals) === 1 && this.#deps.requests.isPersonal(request.id)) return this.#say(state, true, true, 'asked here', mesh);
+    if (isOwn && adminsNeeded(mesh.approvals) === 1 && this.#deps.requests.isPersonal(request.id))
+      return this.#signDecision(state, true, true, 'asked here', mesh);
     const { says, why }: VoterJudgement = judgeRequest(mesh.approvals, electorate, state, {
       self: self.aid,
       // The initiator chooses the `host` field, so only this node's own requests skip the trust check.
@@ -138,14 +139,14 @@ export class Approver {
     });
     const number = hex(request.id);
     const operator = confirmedBy(mesh.approvals, state);
-    if (says === 'approve' && operator !== undefined) return this.#say(state, true, true, `signed by ${operator}`, mesh);
+    if (says === 'approve' && operator !== undefined) return this.#signDecision(state, true, true, `signed by ${operator}`, mesh);
     const signatureDueAt =
       operator === undefined && hasAdmin(mesh.approvals.operators) ? (this.#heardAt.get(number) ?? -Infinity) + SIGNATURE_WAIT_MS : -Infinity;
     if (says !== 'approve' && this.#node.now.mono < signatureDueAt) {
       this.#wakeAt = Math.min(this.#wakeAt, signatureDueAt);
       return;
     }
-    if (says !== 'ask') return this.#say(state, says === 'approve', false, why.join('; '), mesh);
+    if (says !== 'ask') return this.#signDecision(state, says === 'approve', false, why.join('; '), mesh);
     if (!this.#waiting.has(number))
       this.#node.event(
         'APPROVAL_WANTED',
@@ -185,11 +186,11 @@ export class Approver {
     return this.#deps.conflicts.view(text) !== null || this.#deps.evidence.proofOf(text) !== undefined;
   }
 
-  #ownWord(state: RequestState, mesh: MeshState): Decision | undefined {
+  #ownDecision(state: RequestState, mesh: MeshState): Decision | undefined {
     return this.#decisionsOn(state, mesh).find(({ voter }) => bytesEqual(voter, this.#node.self.aid));
   }
 
-  #say({ request }: RequestState, approves: boolean, person: boolean, why: string, mesh: MeshState): void {
+  #signDecision({ request }: RequestState, approves: boolean, person: boolean, why: string, mesh: MeshState): void {
     const { crypto, self } = this.#node;
     const decision = makeDecision(crypto, self.signKey, { id: request.id, digest: request.digest, voter: self.aid, approves, person, why });
     if (!this.#collector.add(decision, mesh.electorate)) return;
@@ -201,7 +202,7 @@ export class Approver {
   answer(id: number, typed: string, approves: boolean, reason: string, mesh: MeshState): void {
     const found = this.#answerable(typed, approves, mesh);
     if ('code' in found) return this.#node.refuse(id, found.code, found.text);
-    this.#say(found, approves, true, reason, mesh);
+    this.#signDecision(found, approves, true, reason, mesh);
     this.#consider(mesh);
     this.#node.fx.reply({ id, kind: 'done', value: hex(found.request.id) });
   }
@@ -262,7 +263,7 @@ export class Approver {
     return (decided?.set.decisions ?? []).map(({ voter, why }) => `${this.#node.nameOf(aidText(voter))}${why === '' ? '' : ` (${why})`}`).join(', ');
   }
 
-  #tell(effect: ApprovalEffect, mesh: MeshState): void {
+  #recordEvent(effect: ApprovalEffect, mesh: MeshState): void {
     if (effect.kind === 'void') return this.#node.event('LEDGER_IGNORED', 'warning', `a log entry (${effect.entry}) had no effect: ${effect.why}`, null, null);
     const { request, order, decided } = effect.state;
     const by = aidText(request.initiator);

@@ -14,7 +14,7 @@ import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { ApprovalRequests } from './approval-requests.ts';
 import type { Approver } from './approver.ts';
 
-interface Heard {
+interface AnnouncedRequest {
   readonly entry: RequestEntry;
   readonly since: Millis;
 }
@@ -29,9 +29,9 @@ export class LeaderWatch {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   /** Requests announced to the voters that are not in the log yet, by id. */
-  readonly #heard = new Map<string, Heard>();
+  readonly #announced = new Map<string, AnnouncedRequest>();
   /** Since when each request has had enough decisions, by id. */
-  readonly #ripe = new Map<string, Millis>();
+  readonly #decidedSince = new Map<string, Millis>();
   #ignored: { readonly leader: string; readonly until: Millis } | null = null;
   #wakeAt: Millis = NEVER;
 
@@ -39,11 +39,11 @@ export class LeaderWatch {
     this.#node = node;
     this.#deps = deps;
     deps.gossip.handle(GOSSIP_TOPIC.REQUEST, (peer, body) => this.#onRequest(peer, body));
-    deps.requests.forwarding.on((entry, mesh) => this.#tellAll(entry, mesh));
+    deps.requests.forwarding.on((entry, mesh) => this.#announce(entry, mesh));
   }
 
   /** Announces this node's request to every voter. */
-  #tellAll(entry: RequestEntry, mesh: MeshState): void {
+  #announce(entry: RequestEntry, mesh: MeshState): void {
     const body = encodeRequestEntry(entry);
     for (const { aid } of mesh.electorate.voters) {
       const session = this.#node.peers.get(aidText(aid))?.session;
@@ -59,12 +59,12 @@ export class LeaderWatch {
     const key = peer.established?.signKey;
     // Accept an announcement only from its initiator, whose key this link has proved.
     if (entry === undefined || !bytesEqual(entry.request.initiator, peer.aid) || !verifyRequest(this.#node.crypto, key, entry.request)) return;
-    const own = [...this.#heard.values()].filter(({ entry: { request } }) => bytesEqual(request.initiator, peer.aid)).length;
-    if (own < APPROVAL_LIMITS.pendingPerMemberMax && this.#heard.size < APPROVAL_LIMITS.pendingMax) this.#keep(entry);
+    const own = [...this.#announced.values()].filter(({ entry: { request } }) => bytesEqual(request.initiator, peer.aid)).length;
+    if (own < APPROVAL_LIMITS.pendingPerMemberMax && this.#announced.size < APPROVAL_LIMITS.pendingMax) this.#keep(entry);
   }
 
   #keep(entry: RequestEntry): void {
-    this.#heard.set(hex(entry.request.id), { entry, since: this.#node.now.mono });
+    this.#announced.set(hex(entry.request.id), { entry, since: this.#node.now.mono });
     this.#wakeAt = Math.min(this.#wakeAt, this.#node.now.mono + LIMITS.approvalRepeatMs);
   }
 
@@ -77,14 +77,14 @@ export class LeaderWatch {
     if (now.mono < this.#wakeAt) return;
     this.#wakeAt = NEVER;
     if (mesh === null) return;
-    for (const [number, heard] of [...this.#heard]) if (!this.#isWanted(number, heard, mesh)) this.#heard.delete(number);
-    this.#noteRipe(mesh);
-    if (this.#heard.size + this.#ripe.size > 0) this.#wakeAt = now.mono + LIMITS.approvalRepeatMs;
-    if (mesh.log.decides) for (const { entry } of this.#heard.values()) this.#deps.requests.take(entry, mesh);
+    for (const [number, heard] of [...this.#announced]) if (!this.#isWanted(number, heard, mesh)) this.#announced.delete(number);
+    this.#noteDecided(mesh);
+    if (this.#announced.size + this.#decidedSince.size > 0) this.#wakeAt = now.mono + LIMITS.approvalRepeatMs;
+    if (mesh.log.decides) for (const { entry } of this.#announced.values()) this.#deps.requests.take(entry, mesh);
     else if (this.#isSlow()) this.#distrust(mesh);
   }
 
-  #isWanted(number: string, { entry, since }: Heard, mesh: MeshState): boolean {
+  #isWanted(number: string, { entry, since }: AnnouncedRequest, mesh: MeshState): boolean {
     if (mesh.approvals.requests.has(number) || this.#node.now.mono - since > APPROVAL_LIMITS.validityMs) return false;
     const { initiator } = entry.request;
     const key = this.#node.peers.get(aidText(initiator))?.established?.signKey;
@@ -92,14 +92,14 @@ export class LeaderWatch {
     return requestFault(this.#node.crypto, mesh.approvals, electorate, entry, mesh.log.commitIndex + 1) === undefined;
   }
 
-  #noteRipe(mesh: MeshState): void {
+  #noteDecided(mesh: MeshState): void {
     const ripe = new Set(this.#deps.approver.ripe(mesh));
-    for (const number of this.#ripe.keys()) if (!ripe.has(number)) this.#ripe.delete(number);
-    for (const number of ripe) if (!this.#ripe.has(number)) this.#ripe.set(number, this.#node.now.mono);
+    for (const number of this.#decidedSince.keys()) if (!ripe.has(number)) this.#decidedSince.delete(number);
+    for (const number of ripe) if (!this.#decidedSince.has(number)) this.#decidedSince.set(number, this.#node.now.mono);
   }
 
   #isSlow(): boolean {
-    const since = [...[...this.#heard.values()].map((heard) => heard.since), ...this.#ripe.values()];
+    const since = [...[...this.#announced.values()].map((heard) => heard.since), ...this.#decidedSince.values()];
     return since.some((at) => this.#node.now.mono - at >= LIMITS.leaderSlowMs);
   }
 

@@ -127,14 +127,14 @@ export class Rollout {
       case 'none':
         return;
       case 'acted':
-        if (this.#taken.result !== null) return this.#tell(turn.state, this.#taken.result, this.#taken.why);
+        if (this.#taken.result !== null) return this.#sendOutcome(turn.state, this.#taken.result, this.#taken.why);
         // An earlier run began this step. If the command causes a restart, ask the agent for its outcome; otherwise it failed.
         return REPORTED_AFTER_RESTART.has(turn.state.order.operation)
           ? this.#call(turn.state, AFTER)
-          : this.#tell(turn.state, 'failed', 'the node stopped before it was done');
+          : this.#sendOutcome(turn.state, 'failed', 'the node stopped before it was done');
       case 'refuse':
         this.#node.event('COMMAND_REFUSED', 'warning', `this node refuses to run ${turn.state.order.operation}: ${turn.why}`, self.text, null);
-        return this.#tell(turn.state, 'refused', turn.why);
+        return this.#sendOutcome(turn.state, 'refused', turn.why);
       case 'execute':
         if (runsConcurrently(mesh.electorate) && !this.#isCaughtUp(mesh)) return;
         this.#keep({ ...turn.fence, result: null, why: '' });
@@ -199,7 +199,7 @@ export class Rollout {
   }
 
   /** Sends the outcome to every possible leader, and repeats it until it is in the log. */
-  #tell(state: RequestState, result: OutcomeResult, why: string): void {
+  #sendOutcome(state: RequestState, result: OutcomeResult, why: string): void {
     const { crypto, self, now } = this.#node;
     if (state.decided === null) return;
     this.#wakeAt = now.mono + LIMITS.approvalRepeatMs;

@@ -36,10 +36,10 @@ export class ConflictResolutions {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   /** The sole voter's resolutions about itself that have been applied. */
-  readonly #words = new Set<string>();
-  #isKeptOut = false;
+  readonly #appliedResolutions = new Set<string>();
+  #isRefused = false;
   /** Members that have reported this machine to be the copy. */
-  readonly #vouchers = new Set<string>();
+  readonly #reporters = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
@@ -74,7 +74,7 @@ export class ConflictResolutions {
       return;
     }
     const peer = this.#node.peers.get(text);
-    if (peer !== undefined) this.#goOnWithOriginal(peer);
+    if (peer !== undefined) this.#keepOriginal(peer);
   }
 
   /** Applies the resolutions that a snapshot contains and `before` does not. */
@@ -89,7 +89,7 @@ export class ConflictResolutions {
   }
 
   /** Clears the faults caused by the copy, and closes any link to it. */
-  #goOnWithOriginal(peer: Peer): void {
+  #keepOriginal(peer: Peer): void {
     const { text } = peer;
     const before = peer.trust.level;
     peer.trust.record({ kind: 'settled', at: Math.floor(this.#node.now.wall) });
@@ -137,13 +137,13 @@ export class ConflictResolutions {
 
   /** Records that a member refused this machine because another one is using its identity. */
   keptOut(): void {
-    this.#isKeptOut = true;
+    this.#isRefused = true;
   }
 
   /** The sole voter's resolution about itself, for the handshake. The copy holds the links, and no other node could deliver the entry. */
   ownWord(): SignedObject | null {
     const { mesh, self } = this.#node;
-    if (!this.#isKeptOut || mesh === null || mesh.log.config.voters.join() !== self.text) return null;
+    if (!this.#isRefused || mesh === null || mesh.log.config.voters.join() !== self.text) return null;
     return this.newestAbout(self.aid)[0] ?? null;
   }
 
@@ -157,10 +157,10 @@ export class ConflictResolutions {
     if (mesh === null || known === undefined || mesh.log.config.voters.join() !== peer.text) return;
     const machines = this.#machinesIn([word], peer.aid, mesh);
     const term = openEntry(crypto, word.body, word.sig)?.entry.term ?? 0;
-    const isNews = term >= (mesh.log.committed.at(-1)?.entry.term ?? 0) && !this.#words.has(hex(word.sig));
+    const isNews = term >= (mesh.log.committed.at(-1)?.entry.term ?? 0) && !this.#appliedResolutions.has(hex(word.sig));
     if (machines === undefined || !isNews || bytesEqual(machines.copy, bootDigest(crypto, peer.bootObject))) return;
-    if (this.#words.size >= LIMITS.conflictsMax) this.#words.clear();
-    this.#words.add(hex(word.sig));
+    if (this.#appliedResolutions.size >= LIMITS.conflictsMax) this.#appliedResolutions.clear();
+    this.#appliedResolutions.add(hex(word.sig));
     this.#deps.conflicts.over(peer.text);
     const { session } = known;
     if (session !== null && session.peer !== null && !bytesEqual(session.peer.boot.nonce, peer.boot.nonce)) {
@@ -168,7 +168,7 @@ export class ConflictResolutions {
       this.#node.touched.add(session);
     }
     known.forgetTheirSide();
-    this.#goOnWithOriginal(known);
+    this.#keepOriginal(known);
   }
 
   /** Handles a resolution shown with a refusal. Returns true if this machine gave up its identity. */
@@ -188,12 +188,13 @@ export class ConflictResolutions {
     const change = decisionClaimed(this.#node.crypto, objects);
     const isAboutUs = change?.kind === 'settle' && bytesEqual(change.aid, this.#node.self.aid) && this.#isCopyBy(change.machines ?? undefined);
     if (!isAboutUs || mesh.member(by.text) === undefined) return false;
-    this.#vouchers.add(by.text);
+    this.#reporters.add(by.text);
     const isOther = (text: string): boolean => text !== this.#node.self.text;
     const voters = mesh.log.config.voters.filter(isOther);
-    if (voters.filter((voter) => this.#vouchers.has(voter)).length >= mesh.log.quorum) return true;
+    if (voters.filter((voter) => this.#reporters.has(voter)).length >= mesh.log.quorum) return true;
     const jury = voters.length > 0 ? voters : mesh.members().flatMap(({ text }) => (isOther(text) ? [text] : []));
-    if (this.#vouchers.size >= 2 && jury.every((text) => this.#vouchers.has(text))) this.#node.health.markRefused(this.#node.health.refused ?? SAID_TO_BE_COPY);
+    if (this.#reporters.size >= 2 && jury.every((text) => this.#reporters.has(text)))
+      this.#node.health.markRefused(this.#node.health.refused ?? SAID_TO_BE_COPY);
     return false;
   }
 

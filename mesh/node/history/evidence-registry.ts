@@ -48,7 +48,7 @@ export class EvidenceRegistry {
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
     this.#deps = deps;
-    deps.links.opened.on((_peer, session) => this.#tell(session));
+    deps.links.opened.on((_peer, session) => this.#sendProofs(session));
     deps.gossip.handle(GOSSIP_TOPIC.PROOF, (peer, body) => this.#onProof(peer, body.slice()));
   }
 
@@ -92,7 +92,7 @@ export class EvidenceRegistry {
   }
 
   /** Sends the known proofs on each new link, for peers that were offline. */
-  #tell(session: Session): void {
+  #sendProofs(session: Session): void {
     let told = 0;
     for (const [text, { bytes }] of this.#convictions) {
       // Every node learns of a ban from the ledger, so its proof is no longer sent.

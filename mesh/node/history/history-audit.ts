@@ -53,7 +53,7 @@ export class HistoryAudit {
     this.#judged = new Set(node.options.evidence.flatMap(({ name }) => (name.startsWith(PREFIX) ? [name] : [])));
     deps.links.opening.on((peer, session) => this.#onLinkOpen(peer, session));
     deps.links.ready.on((peer, commit) => this.#onLedgerShown(peer, commit));
-    deps.links.explanationDue.on((peer) => this.#holdAgainst(peer));
+    deps.links.explanationDue.on((peer) => this.#penalizeGap(peer));
     deps.statements.recalled.on((statement, digest) => this.#recalled(statement, digest));
   }
 
@@ -86,7 +86,7 @@ export class HistoryAudit {
     this.#toReport = null;
     // A new report is sent on this link too.
     if (damage !== null) this.#report(damage);
-    for (const object of this.#reports.slice(0, damage === null ? undefined : -1)) this.#tell(session, object);
+    for (const object of this.#reports.slice(0, damage === null ? undefined : -1)) this.#sendStatement(session, object);
     const { unexplained } = peer;
     if (unexplained === null) return;
     session.send({ kind: 'evidence', items: [{ of: 'boot', object: unexplained.held }] });
@@ -137,12 +137,12 @@ export class HistoryAudit {
     const isFree = peer.newcomer || (breakClass === 'B1' && peer.lossDeclared);
     this.#deps.evidence.keep(breakClass, peer.aid, [object, ...halvesOf(peer, unexplained?.held ?? null)], why, name);
     if (!isFree) this.#deps.penalties.break(peer, breakClass, why);
-    this.#tellOf(peer, breakClass, isFree ? `${why}; its trust is unaffected` : why, { ...dataOf(damage), evidence: name });
+    this.#reportBreak(peer, breakClass, isFree ? `${why}; its trust is unaffected` : why, { ...dataOf(damage), evidence: name });
     return true;
   }
 
   /** Penalizes the gap in a peer's boot event, when its first message was not a report or the link ended. */
-  #holdAgainst(peer: Peer): void {
+  #penalizeGap(peer: Peer): void {
     const { unexplained } = peer;
     const held = unexplained === null ? undefined : decodeBoot(unexplained.held.body);
     if (unexplained === null || held === undefined) return;
@@ -161,7 +161,7 @@ export class HistoryAudit {
     this.#deps.evidence.keep('B2', peer.aid, [unexplained.shown, ...halvesOf(peer, unexplained.held)], why, name);
     this.#deps.penalties.break(peer, 'B2', why);
     const { index: _, ...data } = dataOf(damage);
-    this.#tellOf(peer, 'B2', why, { ...data, evidence: name });
+    this.#reportBreak(peer, 'B2', why, { ...data, evidence: name });
   }
 
   /** Checks whether the local log had lost an earlier boot event that a peer shows. */
@@ -186,13 +186,13 @@ export class HistoryAudit {
     this.#reports = [...this.#reports, object].slice(-LIMITS.reportsSentMax);
   }
 
-  #tell(session: Session, object: SignedObject): void {
+  #sendStatement(session: Session, object: SignedObject): void {
     const serial = decodeStatement(object.body)?.number ?? 0;
     session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.STATEMENT, origin: this.#node.self.aid, serial, body: packStatement(object) });
     this.#node.touched.add(session);
   }
 
-  #tellOf(peer: Peer, breakClass: BreakClass, why: string, data: Readonly<Record<string, string | number>>): void {
+  #reportBreak(peer: Peer, breakClass: BreakClass, why: string, data: Readonly<Record<string, string | number>>): void {
     const { debtMicros, historyTenths, standing } = BREAK_RULES[breakClass];
     const name = this.#node.nameOf(peer.text);
     const cost = breakClass === 'B1' ? 'a declared loss (B1)' : `${breakClass}: debt +${debtMicros / 1_000_000}, credits ×0.${historyTenths}`;

@@ -43,7 +43,7 @@ export class IdentityConflicts {
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
     this.#deps = deps;
-    deps.links.opened.on((_peer, session) => this.#tell(session));
+    deps.links.opened.on((_peer, session) => this.#sendConflicts(session));
     deps.links.pong.on((peer, id) => this.#onAnswer(peer, id));
     deps.gossip.handle(GOSSIP_TOPIC.CONTEST, (peer, body) => this.#onNotice(peer, body.slice()));
     deps.rotations.rotated.on((peer) => this.over(peer.text));
@@ -140,7 +140,7 @@ export class IdentityConflicts {
     if (!this.#intake.admits(from.text, `${from.text}/${hex(this.#node.crypto.sha256(bytes))}`, this.#node.now.mono)) return;
     const notice = verifyNotice(this.#node.crypto, bytes);
     if (notice === undefined) return;
-    if (this.#isSettled(notice)) return this.#tellNewerKey(from, notice);
+    if (this.#isSettled(notice)) return this.#sendNewerKey(from, notice);
     const text = aidText(notice.aid);
     if (text === from.text && !this.#node.mesh?.isVoter(from.text)) return; // a non-voter's report about itself does not count
     if (text === this.#node.self.text) return this.#aboutSelf(notice, from);
@@ -198,10 +198,10 @@ export class IdentityConflicts {
     const ownEyes = contest.observers.has(this.#node.self.text);
     if (isNews || observer === this.#node.self.text || (!ownEyes && pairOf(contest) === pair)) contest.holders = notice.holders;
     this.#conflicts.set(text, contest);
-    const members = [...contest.observers].filter((one) => one !== text && this.#mayBearWitness(one));
+    const members = [...contest.observers].filter((one) => one !== text && this.#mayReport(one));
     const before = known?.believed ?? false;
     contest.believed ||= believed || members.length >= 2;
-    if (contest.believed && !before) this.#believe(contest);
+    if (contest.believed && !before) this.#acceptConflict(contest);
     // An unconfirmed report is not worth a write to the SD card.
     if (contest.believed) this.#keep(contest);
     if (fresh) {
@@ -227,13 +227,13 @@ export class IdentityConflicts {
     if (tell && fresh && (observer === this.#node.self.text || believed)) this.#announce(contest, observer);
   }
 
-  #mayBearWitness(text: string): boolean {
+  #mayReport(text: string): boolean {
     if (text === this.#node.self.text) return true;
     const peer = this.#node.peers.get(text);
     return peer !== undefined && permits(this.#deps.access.levelOf(peer), 'gossip');
   }
 
-  #believe(contest: IdentityConflict): void {
+  #acceptConflict(contest: IdentityConflict): void {
     if (aidText(contest.aid) === this.#node.self.text) return;
     const peer = this.#node.peerOf(contest.aid);
     if (peer.trust.standing !== 'contested' && peer.trust.standing !== 'convicted')
@@ -252,7 +252,7 @@ export class IdentityConflicts {
     for (const peer of this.#node.peers.values()) if (peer.session !== null && peer.text !== except) this.#send(peer.session, contest);
   }
 
-  #tell(session: Session): void {
+  #sendConflicts(session: Session): void {
     for (const contest of this.#conflicts.values()) if (contest.believed) this.#send(session, contest);
   }
 
@@ -291,7 +291,7 @@ export class IdentityConflicts {
   }
 
   /** Sends the rotation to a peer that reports a conflict under a replaced key (H-62, H-63). */
-  #tellNewerKey({ session }: Peer, { aid, established }: VerifiedNotice): void {
+  #sendNewerKey({ session }: Peer, { aid, established }: VerifiedNotice): void {
     if (session !== null) this.#deps.rotations.onEstFetch(session, { kind: 'est-fetch', aid, from: established.rotations + 1 });
   }
 

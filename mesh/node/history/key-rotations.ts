@@ -48,7 +48,7 @@ export class KeyRotations {
   readonly #unsealed = new Map<AidText, Established>();
   #sealAt: Millis = NEVER;
   /** The latest rotation reported as an event, by member. */
-  readonly #told = new Map<AidText, number>();
+  readonly #reported = new Map<AidText, number>();
   /** Old keys that were reported: identity, rotation, source. */
   readonly #oldKeys = new Set<string>();
   /** Events served per link since `since`. */
@@ -130,7 +130,7 @@ export class KeyRotations {
     const peer = this.#node.peers.get(member.text);
     const first = events[0] === undefined ? undefined : decodeRotation(events[0].body);
     if (member.text === this.#node.self.text || peer === undefined || first === undefined) return;
-    if (peer.established === null) return this.#tell(peer, first.number + events.length - 1, null);
+    if (peer.established === null) return this.#reportRotation(peer, first.number + events.length - 1, null);
     const news = judgeEstablishmentNews(this.#node.crypto, peer.established, first.number, events);
     if (news.kind === 'extended') return this.#learn(peer, news.established);
     if (news.kind !== 'conflict') return;
@@ -161,7 +161,7 @@ export class KeyRotations {
     // Store the new key and the cleared conflict in one record, so that a power cut cannot separate them.
     this.#settle(peer);
     this.#node.storePeer(peer, true);
-    this.#tell(peer, established.rotations, established.events.at(-1) ?? null);
+    this.#reportRotation(peer, established.rotations, established.events.at(-1) ?? null);
     for (const { session } of this.#node.contexts.values())
       if (this.#usesOlderKey(session, established)) this.#ending.set(session.id, this.#node.now.mono + LIMITS.supersededMs);
     this.#maybeSeal(established);
@@ -178,9 +178,9 @@ export class KeyRotations {
     this.#node.event('IDENTITY_SETTLED', 'notice', `${this.#node.nameOf(peer.text)} rotated its key; it is no longer ${standing}`, peer.text, null);
   }
 
-  #tell(peer: Peer, rotation: number, event: SignedObject | null): void {
-    if ((this.#told.get(peer.text) ?? 0) >= rotation) return;
-    this.#told.set(peer.text, rotation);
+  #reportRotation(peer: Peer, rotation: number, event: SignedObject | null): void {
+    if ((this.#reported.get(peer.text) ?? 0) >= rotation) return;
+    this.#reported.set(peer.text, rotation);
     const cause = event === null ? null : (decodeRotation(event.body)?.cause ?? null);
     const how = cause === 'recovery' ? 'recovered its identity with its next key' : 'has a new key';
     this.#node.event(

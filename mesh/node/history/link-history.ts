@@ -172,7 +172,7 @@ export class LinkHistory {
     // The peer's first message may explain the gap in its boot event.
     if (decision.case === 'R8' && peer.bootObject !== null) peer.unexplained = { held: peer.bootObject, shown: identity.bootObject };
     else if (decision.class !== 'B0') this.#deps.penalties.break(peer, decision.class, decision.meaning);
-    if (identity.boot.why === 'restore' && decision.case === 'R1') this.#tellRollback(peer, identity);
+    if (identity.boot.why === 'restore' && decision.case === 'R1') this.#reportRollback(peer, identity);
     if (decision.case !== 'new') {
       const data = { case: decision.case, class: decision.class };
       this.#node.event(
@@ -281,7 +281,7 @@ export class LinkHistory {
   }
 
   /** Reports that a peer returned with an older disk and resumed from the last position that both ends can prove. */
-  #tellRollback(peer: Peer, identity: PeerIdentity): void {
+  #reportRollback(peer: Peer, identity: PeerIdentity): void {
     const name = this.#node.nameOf(peer.text);
     const at = peer.newestPeerCheckpoint?.checkpoint;
     const place = at === undefined ? 'a new beginning' : `the last common entry, frame ${at.sequence} of incarnation ${at.incarnation}`;

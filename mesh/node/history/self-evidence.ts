@@ -37,9 +37,9 @@ interface Dependencies {
 export class SelfEvidence {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  readonly #told = new NewsIntake();
+  readonly #intake = new NewsIntake();
   /** Voters that have refused this node as removed. */
-  readonly #saidRemoved = new Set<string>();
+  readonly #removalClaims = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
@@ -58,7 +58,7 @@ export class SelfEvidence {
   /** Handles evidence sent within a session, deduplicated and rate-limited. */
   #onEvidence(peer: PeerIdentity, evidence: readonly SignedObject[]): void {
     const name = hex(this.#node.crypto.sha256(...evidence.flatMap(({ body, sig }) => [body, sig])));
-    if (this.#told.admits(peer.text, name, this.#node.now.mono)) this.#onShown(peer, 'IDENTITY_STALE', evidence);
+    if (this.#intake.admits(peer.text, name, this.#node.now.mono)) this.#onShown(peer, 'IDENTITY_STALE', evidence);
   }
 
   /** Handles a refusal that shows this node's own signatures (self-report rule). */
@@ -66,24 +66,24 @@ export class SelfEvidence {
     const { mesh } = this.#node;
     if (code === 'EQUIVOCATION') return this.#deps.evidence.onOwnContradiction(evidence);
     if (code === 'IDENTITY_CONTESTED' && this.#deps.resolutions.onShown(peer, evidence)) return;
-    if (code === 'IDENTITY_BARRED' && mesh?.isVoter(peer.text) === true) return this.#onSaidRemoved(peer, mesh.log.config.voters);
+    if (code === 'IDENTITY_BARRED' && mesh?.isVoter(peer.text) === true) return this.#onRemovalClaim(peer, mesh.log.config.voters);
     if (mesh?.member(peer.text) !== undefined) this.#deps.rotations.onJudged(code, evidence);
-    if (code === 'IDENTITY_CONTESTED') return this.#onKeptOut(peer, evidence);
+    if (code === 'IDENTITY_CONTESTED') return this.#onIdentityInUse(peer, evidence);
     if (code === 'IDENTITY_STALE' || code === 'CHAIN_MISMATCH') this.#onShown(peer, code, evidence);
   }
 
   /** A claim of removal has no proof and one voter may lie, so a second voter must confirm it if there is one (A-21). */
-  #onSaidRemoved(by: PeerIdentity, voters: readonly string[]): void {
-    this.#saidRemoved.add(by.text);
+  #onRemovalClaim(by: PeerIdentity, voters: readonly string[]): void {
+    this.#removalClaims.add(by.text);
     const others = voters.filter((voter) => voter !== this.#node.self.text);
     // With two voters, the other's claim is ignored while any member keeps its link to this node.
     const isKept = others.length < voters.length && [...this.#node.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
-    if (this.#saidRemoved.size >= (isKept ? 2 : Math.min(2, others.length)))
+    if (this.#removalClaims.size >= (isKept ? 2 : Math.min(2, others.length)))
       this.#node.health.markRefused(`${this.#node.nameOf(by.text)} says that this node has been banned or removed from the mesh`);
   }
 
   /** Handles a refusal because another machine uses this identity. Only the owner can say which is the copy. */
-  #onKeptOut(by: PeerIdentity, evidence: readonly SignedObject[]): void {
+  #onIdentityInUse(by: PeerIdentity, evidence: readonly SignedObject[]): void {
     const { crypto, mesh, self } = this.#node;
     // A node without a mesh cannot be in conflict.
     if (mesh === null) return;

@@ -86,7 +86,7 @@ export class Statements {
     this.#newest = object;
     this.#memory.remember({ ...scope, number: tip.number }, this.#digestOf(object));
     this.#node.fx.persist({ kind: 'statement', record: packStatement(object), durable: DURABLE.has(kind) });
-    for (const peer of this.#node.peers.values()) if (peer.session !== null) this.#tell(peer.session, self.aid, object, tip.number);
+    for (const peer of this.#node.peers.values()) if (peer.session !== null) this.#sendStatement(peer.session, self.aid, object, tip.number);
     return object;
   }
 
@@ -97,13 +97,13 @@ export class Statements {
 
   /** Sends this node's newest statement, and returns any of the peer's that it has lost. */
   #onLinkOpen(peer: Peer, session: Session): void {
-    if (this.#newest !== null) this.#tell(session, this.#node.self.aid, this.#newest, this.#tip.number);
+    if (this.#newest !== null) this.#sendStatement(session, this.#node.self.aid, this.#newest, this.#tip.number);
     const { statement, boot } = peer;
     if (statement === null || boot === null) return;
     // The peer's boot event names the newest statement it knew. This node holds a different one, from an earlier boot.
     const said = decodeStatement(statement.body);
     const knows = bytesEqual(boot.previousStatement, objectDigest(this.#node.crypto, LABELS.statement, statement.body));
-    if (said !== undefined && said.incarnation < boot.incarnation && !knows) this.#tell(session, peer.aid, statement, said.number);
+    if (said !== undefined && said.incarnation < boot.incarnation && !knows) this.#sendStatement(session, peer.aid, statement, said.number);
   }
 
   #onStatement(peer: Peer, body: Uint8Array, origin: Uint8Array): void {
@@ -187,7 +187,7 @@ export class Statements {
     return encodeCheckpointRoot({ root: linkHeadsRoot(this.#node.crypto, heads), links: heads.length, commit: this.#node.mesh?.log.commitIndex ?? 0 });
   }
 
-  #tell(session: Session, origin: Uint8Array, object: SignedObject, serial: number): void {
+  #sendStatement(session: Session, origin: Uint8Array, object: SignedObject, serial: number): void {
     session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.STATEMENT, origin, serial, body: packStatement(object) });
     this.#node.touched.add(session);
   }

@@ -120,7 +120,7 @@ export class Connections {
     }
     const { remote, local, mac } = ends;
     const machine = mac ?? sourceKey(remote.host);
-    if (initiate === null && !this.#mayEnter(id, ends, machine)) return;
+    if (initiate === null && !this.#mayAccept(id, ends, machine)) return;
     const token = initiate?.mode === 1 ? (this.#hooks.joinAttempt()?.intent ?? null) : null;
     const session = new Session(
       this.#hooks.sessionHost(),
@@ -163,7 +163,7 @@ export class Connections {
   }
 
   /** Applies the connection limits before anything is allocated. */
-  #mayEnter(id: ConnectionId, { remote, mac }: Ends, machine: string): boolean {
+  #mayAccept(id: ConnectionId, { remote, mac }: Ends, machine: string): boolean {
     const source = sourceKey(remote.host);
     const refusal = this.#node.gate.arrive({ source, machine, known: this.#node.isKnownHost(remote.host) }, this.#node.now.mono);
     if (refusal === undefined) return true;

@@ -45,7 +45,7 @@ export class GossipRouter {
     this.#deps = deps;
     this.#relay = new FactRelay(node);
     this.#rng = node.options.rng.fork('gossip');
-    deps.links.opened.on((_peer, session) => this.#tellFacts(session));
+    deps.links.opened.on((_peer, session) => this.#sendFactsAndAddresses(session));
     deps.links.messages.handle('gossip', (message, peer) => this.#onGossip(peer, message.topic, message.body, message.origin));
   }
 
@@ -53,13 +53,13 @@ export class GossipRouter {
   gossipFacts(): void {
     this.#factsSerial += 1;
     this.#factsAt = Math.min(this.#factsAt, this.#node.now.mono + LIMITS.factsRepeatMs);
-    for (const { session } of this.#node.peers.values()) if (session !== null) this.#tellOwn(session);
+    for (const { session } of this.#node.peers.values()) if (session !== null) this.#sendOwnFacts(session);
   }
 
   /** Sends a new link this node's facts and the other members' addresses. */
-  #tellFacts(session: Session): void {
-    this.#tellOwn(session);
-    this.#tellAddresses(session, this.#linked);
+  #sendFactsAndAddresses(session: Session): void {
+    this.#sendOwnFacts(session);
+    this.#sendAddresses(session, this.#linked);
     this.#relay.onLinked(session);
   }
 
@@ -80,15 +80,15 @@ export class GossipRouter {
     if (this.#round.length === 0) this.#round = linked.map(({ text }) => text);
     const session = this.#node.peers.get(this.#round.pop() ?? '')?.session;
     if (session == null) return;
-    this.#tellOwn(session);
-    this.#tellAddresses(session, linked.filter((peer) => peer.session !== session).slice(0, LIMITS.addressesRepeatedMax));
+    this.#sendOwnFacts(session);
+    this.#sendAddresses(session, linked.filter((peer) => peer.session !== session).slice(0, LIMITS.addressesRepeatedMax));
   }
 
   get #linked(): readonly Peer[] {
     return [...this.#node.peers.values()].filter(({ session }) => session !== null);
   }
 
-  #tellOwn(session: Session): void {
+  #sendOwnFacts(session: Session): void {
     this.send(session, GOSSIP_TOPIC.CAPABILITIES, encodeCapabilities(this.#node.facts.name, this.#node.facts.capabilities));
     this.send(session, GOSSIP_TOPIC.CONDITIONS, encodeConditions(this.#node.facts.conditions));
     this.send(session, GOSSIP_TOPIC.ADDRESSES, encodeAddresses(this.#node.addresses));
@@ -96,7 +96,7 @@ export class GossipRouter {
   }
 
   /** Members that multicast does not reach learn of each other through those they are linked with. */
-  #tellAddresses(session: Session, of: readonly Peer[]): void {
+  #sendAddresses(session: Session, of: readonly Peer[]): void {
     for (const peer of of) {
       const addresses = this.#node.dials.addressesOf(peer.text);
       if (peer.session !== session && addresses.length > 0)

@@ -125,13 +125,13 @@ export class Presence {
   }
 
   #perform({ send, changes, unstable, dial }: SwimOutput): void {
-    for (const { to, message } of send) this.#say(to, message);
+    for (const { to, message } of send) this.#sendSwim(to, message);
     for (const change of changes) this.#onChange(change);
     for (const flip of unstable) this.#onStability(flip.id, flip.unstable);
     for (const id of dial) this.#node.dials.wish(id, this.#node.now.mono);
   }
 
-  #say(to: string, message: SwimMessage): void {
+  #sendSwim(to: string, message: SwimMessage): void {
     const session = this.#node.peers.get(to)?.session;
     if (session == null) return;
     const body = encodeSwimMessage(message, this.#node.messageBytesMax(session));
@@ -150,7 +150,7 @@ export class Presence {
     else if (to === 'up') this.memberUp.emit(id, incarnation);
     if (to === 'up' && peer !== undefined && peer.session === null) this.#node.dials.returned(id, this.#node.now.mono);
     // Only neighbours are probed, so another link to a dead member would stay open.
-    if (to === 'down' && !this.neighbours.includes(id)) this.#say(id, { kind: 'probe', number: 0, updates: [] });
+    if (to === 'down' && !this.neighbours.includes(id)) this.#sendSwim(id, { kind: 'probe', number: 0, updates: [] });
     // The ledger reports a departure (MEMBER_LEFT), so no warning is needed.
     if (to === 'left' || this.#node.mesh?.member(id) === undefined) return;
     const [code, severity] = EVENTS[to];

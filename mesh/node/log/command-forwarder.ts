@@ -56,7 +56,7 @@ export class CommandForwarder {
   readonly #inner = new Map<number, (reply: Reply) => void>();
   #innerCount = 0;
   #retryAt: Millis = NEVER;
-  #lookedAt: Millis = Number.NEGATIVE_INFINITY;
+  #checkedAt: Millis = Number.NEGATIVE_INFINITY;
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
     this.#node = node;
@@ -82,10 +82,10 @@ export class CommandForwarder {
 
   /** Like {@link forward}, for a command that the node issues itself. */
   ask(command: GovernedCommand, mesh: MeshState, done: (reply: Reply) => void): void {
-    this.forward(this.#hear(done), command, mesh);
+    this.forward(this.#registerCallback(done), command, mesh);
   }
 
-  #hear(done: (reply: Reply) => void): number {
+  #registerCallback(done: (reply: Reply) => void): number {
     this.#innerCount += 1;
     this.#inner.set(-this.#innerCount, done);
     return -this.#innerCount;
@@ -155,7 +155,7 @@ export class CommandForwarder {
   get wakeAt(): Millis {
     if (this.#asked.size === 0) return NEVER;
     const isLeaderless = this.#node.mesh?.log.leader === null;
-    let earliest = isLeaderless ? Math.min(this.#retryAt, this.#lookedAt + LIMITS.forwardRetryMs) : this.#retryAt;
+    let earliest = isLeaderless ? Math.min(this.#retryAt, this.#checkedAt + LIMITS.forwardRetryMs) : this.#retryAt;
     // A call has a deadline of its own.
     for (const { until, call } of this.#asked.values()) if (call === null) earliest = Math.min(earliest, until);
     return earliest;
@@ -165,7 +165,7 @@ export class CommandForwarder {
     const { mesh, now } = this.#node;
     if (mesh === null || now.mono < this.wakeAt) return;
     this.#retryAt = NEVER;
-    this.#lookedAt = now.mono;
+    this.#checkedAt = now.mono;
     const isOver = mesh.log.isStranded(now) && !this.#deps.proposals.hasQuorum(mesh);
     // Neither the callee nor the log can report these results any more.
     if (isOver)
@@ -239,7 +239,7 @@ export class CommandForwarder {
     if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
     // During an election the caller tries again.
     if (!mesh.log.proposes) return refuse(this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
-    const id = this.#hear((reply) => {
+    const id = this.#registerCallback((reply) => {
       if (session.state !== 'open') return;
       if (reply.kind === 'done') session.send({ kind: 'res', id: wireId, body: encodeAnswer(reply.value) });
       else session.send({ kind: 'err', id: wireId, code: reply.refusal.code, text: reply.refusal.text.slice(0, 500) });

@@ -2,14 +2,14 @@
 import { hex } from '#core/bytes/bytes.ts';
 import { registryDifference } from '#mesh/admission/registry-difference.ts';
 import type { Registry } from '#mesh/admission/registry.ts';
-import type { LogFault, Parting, Replaced } from '#mesh/consensus/node/log-effects.ts';
+import type { LogFault, Fork, Replaced } from '#mesh/consensus/node/log-effects.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
-import type { PartingView } from '#mesh/node/state/views.ts';
+import type { ForkView } from '#mesh/node/state/views.ts';
 import type { LogReplica } from './log-replica.ts';
 
 interface Dependencies {
@@ -30,7 +30,7 @@ export class ForkHandler {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   /** The heads of the divergent histories already reported. */
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
     this.#node = node;
@@ -38,7 +38,7 @@ export class ForkHandler {
     this.#hooks = hooks;
     deps.replica.faulted.on((fault) => this.#onFault(fault));
     deps.replica.replaced.on((replaced, before, mesh) => this.#onReplaced(replaced, before, mesh));
-    deps.replica.forked.on((parting, mesh) => this.#onParted(parting, mesh));
+    deps.replica.forked.on((fork, mesh) => this.#onFork(fork, mesh));
   }
 
   #onFault({ from, why }: LogFault): void {
@@ -46,12 +46,12 @@ export class ForkHandler {
     if (session != null) this.#deps.links.misbehaved(session, 'CHAIN_MISMATCH', why);
   }
 
-  #onParted(parting: Parting, mesh: MeshState): void {
-    const end = hex(parting.theirs.at(-1)?.digest ?? mesh.log.head);
-    if (this.#told.has(end)) return;
-    this.#told.add(end);
-    const view = this.#viewOf(parting, mesh);
-    this.#node.event('LEDGER_FORKED', 'critical', `${view.text}. ${view.next}`, parting.from, null, {
+  #onFork(fork: Fork, mesh: MeshState): void {
+    const end = hex(fork.theirs.at(-1)?.digest ?? mesh.log.head);
+    if (this.#reported.has(end)) return;
+    this.#reported.add(end);
+    const view = this.#viewOf(fork, mesh);
+    this.#node.event('LEDGER_FORKED', 'critical', `${view.text}. ${view.next}`, fork.from, null, {
       entry: view.entry,
       theirs: view.theirs,
       ours: view.ours,
@@ -59,17 +59,17 @@ export class ForkHandler {
   }
 
   /** The fork that the owner must resolve; normally null. */
-  view(mesh: MeshState): PartingView | null {
-    const { parting } = mesh.log;
-    return parting === null ? null : this.#viewOf(parting, mesh);
+  view(mesh: MeshState): ForkView | null {
+    const { fork } = mesh.log;
+    return fork === null ? null : this.#viewOf(fork, mesh);
   }
 
-  #viewOf({ from, common, theirs }: Parting, mesh: MeshState): PartingView {
+  #viewOf({ from, common, theirs }: Fork, mesh: MeshState): ForkView {
     const name = this.#node.nameOf(from);
     const ours = mesh.log.commitIndex - common;
     const differences = registryDifference(mesh.registry, mesh.folded(common, theirs), this.#node.now.wall);
     const what = differences.length === 0 ? 'there is no visible difference' : `by that one ${differences.join(', ')}`;
-    const { why, next } = this.#wayOut(mesh, from);
+    const { why, next } = this.#remedy(mesh, from);
     return {
       with: name,
       entry: common + 1,
@@ -81,7 +81,7 @@ export class ForkHandler {
     };
   }
 
-  #wayOut({ log }: MeshState, from: string): { readonly why: string; readonly next: string } {
+  #remedy({ log }: MeshState, from: string): { readonly why: string; readonly next: string } {
     const { voters } = log.config;
     if (voters.length < 2) {
       const machine = this.#node.nameOf(voters[0] ?? from);

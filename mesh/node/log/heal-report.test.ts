@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { healReport, type Witness } from './heal-report.ts';
-import { decodeSplitAccount, encodeSplitAccount, type SplitAccount, withDeed } from './split-account.ts';
+import { decodeSplitAccount, encodeSplitAccount, type SplitAccount, withAction } from './split-account.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 
 const NO_DEEDS: SplitAccount['decided'] = { count: 0, newest: [] };
@@ -34,12 +34,12 @@ const witness = (index: number, told: SplitAccount | null): Witness => ({ aid: i
 
 describe('what is told after a split', () => {
   it('M-22: names both sides, what each decided and refused, and what was dropped, wherever it is asked for', () => {
-    const decided = withDeed(NO_DEEDS, token);
+    const decided = withAction(NO_DEEDS, token);
     // The leader of the two wrote it, and the other one had got it from there.
-    const dropped = withDeed(NO_DEEDS, { ...token, at: 2_000 });
+    const dropped = withAction(NO_DEEDS, { ...token, at: 2_000 });
     const accounts = [
       ...[0, 1, 2].map((index) => witness(index, account(left, right, { decided, term: 5 }))),
-      witness(3, account(right, left, { leader: null, refused: withDeed(NO_DEEDS, { what: 'invite', at: 9_000, index: null }), dropped })),
+      witness(3, account(right, left, { leader: null, refused: withAction(NO_DEEDS, { what: 'invite', at: 9_000, index: null }), dropped })),
       witness(4, account(right, left, { leader: null, dropped })),
     ];
     for (const self of accounts) {
@@ -69,7 +69,7 @@ describe('what is told after a split', () => {
 
   it('an account survives disk and wire, and is bounded; what is none is refused', () => {
     let refused = NO_DEEDS;
-    for (let index = 0; index < 100; index += 1) refused = withDeed(refused, { what: 'invite', at: index, index: null });
+    for (let index = 0; index < 100; index += 1) refused = withAction(refused, { what: 'invite', at: index, index: null });
     const full = account(left, right, { refused, decided: refused, dropped: refused });
     const bytes = encodeSplitAccount(full);
     expect(decodeSplitAccount(bytes)).toEqual(full);

@@ -11,7 +11,7 @@ import { type Timing, TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
 import type { Fullness } from '#mesh/consensus/lease/storage-watch.ts';
 import type { LogEntry, LogMessage, SealedEntry } from '#mesh/consensus/log.ts';
 import type { LogState } from '#mesh/consensus/node/committed-log.ts';
-import type { LogFault, LogOutput, Parting, Replaced } from '#mesh/consensus/node/log-effects.ts';
+import type { LogFault, LogOutput, Fork, Replaced } from '#mesh/consensus/node/log-effects.ts';
 import { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { genesisIn, readStoredLog, type StoredLog } from '#mesh/consensus/node/stored-log.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
@@ -73,7 +73,7 @@ export class LogReplica {
   readonly approvalsChanged = new Signal<[approvals: readonly ApprovalEffect[], decided: readonly EntryEffect[]]>();
   /** Another branch of a forked log has won. */
   readonly replaced = new Signal<[replaced: Replaced, before: Registry, mesh: MeshState]>();
-  readonly forked = new Signal<[parting: Parting, mesh: MeshState]>();
+  readonly forked = new Signal<[fork: Fork, mesh: MeshState]>();
   readonly responded = new Signal<[responses: LogOutput['answers']]>();
   readonly consensusEvent = new Signal<[event: ConsensusEvent]>();
   /** One output of the log was applied; the term or leader may have changed. */
@@ -151,7 +151,7 @@ export class LogReplica {
     const { mesh } = this.#node;
     if (mesh !== null && before !== undefined) {
       for (const replaced of output.replaced) this.replaced.emit(replaced, before, mesh);
-      for (const parting of output.parted) this.forked.emit(parting, mesh);
+      for (const fork of output.forks) this.forked.emit(fork, mesh);
     }
     this.responded.emit(output.answers);
     for (const event of output.events) this.consensusEvent.emit(event);
@@ -223,9 +223,9 @@ export class LogReplica {
       stored,
       intact,
       self: { text: self.text, aid: self.aid, incarnation: self.boot.incarnation, signKey: self.signKey },
-      approvers: () => this.#vouchers,
+      approvers: () => this.#approvers,
       areTrusted: (signers) => {
-        const vouchers = this.#vouchers;
+        const vouchers = this.#approvers;
         return vouchers.length <= 1 || signers.filter((signer) => vouchers.includes(signer) || this.#isTrusted(signer)).length > 1;
       },
       isVoiceless: () => this.#node.mesh?.log.config.voters.every((voter) => this.#node.peers.get(voter)?.trust.standing === 'convicted') ?? false,
@@ -256,7 +256,7 @@ export class LogReplica {
     });
   }
 
-  get #vouchers(): readonly string[] {
+  get #approvers(): readonly string[] {
     const { mesh } = this.#node;
     return mesh === null ? [] : vouchersOf(mesh.ledger.approvers);
   }

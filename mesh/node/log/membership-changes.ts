@@ -24,12 +24,12 @@ export class MembershipChanges {
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
     this.#deps = deps;
-    deps.replica.restored.on((before, mesh) => this.#onLeap(before, mesh));
+    deps.replica.restored.on((before, mesh) => this.#onLedgerReplaced(before, mesh));
     deps.replica.changed.on((effect, index) => this.#onDecision(index, effect));
   }
 
   /** Handles a ledger that was replaced as a whole, without its entries being applied one by one. */
-  #onLeap(before: Registry, mesh: MeshState): void {
+  #onLedgerReplaced(before: Registry, mesh: MeshState): void {
     const { self } = this.#node;
     const { members, removed } = mesh.registry;
     for (const text of before.members.keys())

@@ -26,7 +26,7 @@ export class NameSync {
     this.#deps = deps;
     deps.gossip.nameHeard.on((aid, name) => this.maybeRename(aid, name));
     deps.replica.changed.on((effect) => {
-      if (effect.kind === 'removed') this.#passNameOn(effect.removed);
+      if (effect.kind === 'removed') this.#renameSuccessor(effect.removed);
     });
   }
 
@@ -45,7 +45,7 @@ export class NameSync {
   }
 
   /** A successor that joined before its predecessor was closed has a suffixed name until now. */
-  #passNameOn({ successor }: RemovedIdentity): void {
+  #renameSuccessor({ successor }: RemovedIdentity): void {
     const peer = successor === null ? undefined : this.#node.peers.get(aidText(successor));
     if (peer?.name != null) this.maybeRename(peer.aid, peer.name);
   }

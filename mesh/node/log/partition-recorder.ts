@@ -10,9 +10,9 @@ import type { Rpc } from '#mesh/node/links/rpc.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { LogReplica } from './log-replica.ts';
-import { decodeSplitAccount, type PartitionAction, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withDeed } from './split-account.ts';
+import { decodeSplitAccount, type PartitionAction, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withAction } from './split-account.ts';
 
-interface Away {
+interface Absence {
   /** When it was last heard, by the local wall clock. */
   readonly since: Millis;
   readonly incarnation: number;
@@ -28,7 +28,7 @@ interface Dependencies {
 
 export class PartitionRecorder {
   readonly #node: NodeContext;
-  readonly #away = new Map<AidText, Away>();
+  readonly #away = new Map<AidText, Absence>();
   /** The latest commands refused for lack of a quorum. A partition's are selected when it ends. */
   #refused: readonly PartitionAction[] = [];
   /** The latest overwritten entries, with when they were dropped. That can precede the return of any member. */
@@ -85,7 +85,7 @@ export class PartitionRecorder {
     const deed = deedOf(entry.kind, entry.body, entry.at, entry.index);
     if (deed === undefined) return;
     this.#dropped = [...this.#dropped, { deed, droppedAt: this.#node.now.wall }].slice(-LIMITS.deedsMax);
-    if (this.#account !== null && this.#settlesAt !== NEVER) this.#account = { ...this.#account, dropped: withDeed(this.#account.dropped, deed) };
+    if (this.#account !== null && this.#settlesAt !== NEVER) this.#account = { ...this.#account, dropped: withAction(this.#account.dropped, deed) };
   }
 
   get wakeAt(): Millis {
@@ -110,7 +110,7 @@ export class PartitionRecorder {
   }
 
   /** Starts the record from local state, before returning members send anything. */
-  #begin({ since, index }: Away): SplitAccount {
+  #begin({ since, index }: Absence): SplitAccount {
     const { self, now, mesh } = this.#node;
     const members = mesh?.members().map(({ text }) => text) ?? [];
     const together = members.filter((text) => text === self.text || !this.#away.has(text));

@@ -65,9 +65,9 @@ export class Proposals {
   readonly #hooks: Hooks;
   #request = 0;
   readonly #waiting = new Map<string, Waiting>();
-  #lookedAt: Millis = Number.NEGATIVE_INFINITY;
+  #checkedAt: Millis = Number.NEGATIVE_INFINITY;
   /** The key for the next proposal, when it is made for another member's command. */
-  #borrowed: ProposalKey | null = null;
+  #forwardedKey: ProposalKey | null = null;
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
     this.#node = node;
@@ -120,9 +120,9 @@ export class Proposals {
 
   /** Runs `action`, whose first proposal uses this key. */
   under(key: ProposalKey, action: () => void): void {
-    this.#borrowed = key;
+    this.#forwardedKey = key;
     action();
-    this.#borrowed = null;
+    this.#forwardedKey = null;
   }
 
   /** Whether a local proposal with this key is pending. */
@@ -131,8 +131,8 @@ export class Proposals {
   }
 
   #takeKey(): ProposalKey {
-    const key = this.#borrowed ?? this.nextKey();
-    this.#borrowed = null;
+    const key = this.#forwardedKey ?? this.nextKey();
+    this.#forwardedKey = null;
     return key;
   }
 
@@ -235,7 +235,7 @@ export class Proposals {
     let earliest = NEVER;
     for (const { until } of this.#waiting.values()) earliest = Math.min(earliest, until);
     // Without a leader, poll, because the quorum may be found lost at any time.
-    return earliest === NEVER || this.#node.mesh?.log.leader !== null ? earliest : Math.min(earliest, this.#lookedAt + LIMITS.forwardRetryMs);
+    return earliest === NEVER || this.#node.mesh?.log.leader !== null ? earliest : Math.min(earliest, this.#checkedAt + LIMITS.forwardRetryMs);
   }
 
   tick(): void {
@@ -243,7 +243,7 @@ export class Proposals {
     // Learners receive nothing until the sole voter's machine starts, which it may once it is not waiting for lost entries.
     if (mesh?.log.isDormant === true && this.#fault(mesh, false) === undefined) this.#deps.replica.onLog(mesh.log.wake(now));
     if (this.#waiting.size === 0) return;
-    this.#lookedAt = now.mono;
+    this.#checkedAt = now.mono;
     const words = mesh === null ? 'no mesh' : this.noLeaderWords(mesh);
     const isHopeless = mesh !== null && mesh.log.isStranded(now) && !this.hasQuorum(mesh);
     for (const { key, until } of [...this.#waiting.values()])

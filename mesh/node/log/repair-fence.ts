@@ -65,7 +65,7 @@ export class RepairFence {
 
   #onLinked(peer: AidText, commit: number): void {
     this.#marks.set(peer, null);
-    if (this.isApart(peer)) this.#tell(peer, false);
+    if (this.isApart(peer)) this.#sendStanding(peer, false);
     this.#step({ kind: 'linked', peer, commit: this.isApart(peer) ? 0 : commit });
   }
 
@@ -77,7 +77,7 @@ export class RepairFence {
   /** Handles the replacement of the local log. */
   #onExchanged(): void {
     for (const peer of this.#marks.keys()) {
-      this.#tell(peer, true);
+      this.#sendStanding(peer, true);
       this.#step({ kind: 'linked', peer, commit: 0 });
     }
   }
@@ -97,7 +97,7 @@ export class RepairFence {
     const wasApart = this.isApart(peer);
     this.#marks.set(peer, standing.repair);
     const isApart = this.isApart(peer);
-    if (standing.asks) this.#tell(peer, false);
+    if (standing.asks) this.#sendStanding(peer, false);
     if (isApart !== wasApart) {
       // Its earlier messages were about a different log.
       this.#step({ kind: 'unlinked', peer });
@@ -131,7 +131,7 @@ export class RepairFence {
       done,
       until: now.mono + LIMITS.answerElections * this.#deps.replica.rulesOf(mesh.mesh).timing.electionMsMax,
     });
-    for (const peer of asked) this.#tell(peer, true);
+    for (const peer of asked) this.#sendStanding(peer, true);
   }
 
   get wakeAt(): Millis {
@@ -146,7 +146,7 @@ export class RepairFence {
     }
   }
 
-  #tell(peer: AidText, asks: boolean): void {
+  #sendStanding(peer: AidText, asks: boolean): void {
     const { mesh, now } = this.#node;
     if (mesh === null) return;
     const { log } = mesh;

@@ -45,7 +45,7 @@ export interface SplitAccount {
 }
 
 /** Adds an item, dropping the oldest beyond the limit. */
-export function withDeed({ count, newest }: PartitionActions, deed: PartitionAction): PartitionActions {
+export function withAction({ count, newest }: PartitionActions, deed: PartitionAction): PartitionActions {
   return { count: count + 1, newest: [...newest, deed].slice(-LIMITS.deedsMax) };
 }
 

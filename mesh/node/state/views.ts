@@ -222,13 +222,13 @@ export interface MeshView {
   /** Why this agent has stopped applying the log; null normally. */
   readonly upgradeRequired?: string | null;
   /** A member's divergent history; normally null. */
-  readonly parting: PartingView | null;
+  readonly parting: ForkView | null;
   /** Repair decisions that the owner must make; normally empty. */
   readonly repairs: readonly RepairAdvice[];
 }
 
 /** Two histories signed by the mesh's sole voter. The owner must choose one. */
-export interface PartingView {
+export interface ForkView {
   /** The peer that holds the other history. */
   readonly with: string;
   /** First entry that differs. */

@@ -18,7 +18,7 @@ import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { FollowPlan } from '#mesh/node/state/repair-views.ts';
 
-interface Copying {
+interface Adoption {
   readonly from: AidText;
   readonly standing: Standing;
   readonly mesh: MeshState;
@@ -39,14 +39,14 @@ interface Dependencies {
 export class LogAdoption {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  #copying: Copying | null = null;
+  #copying: Adoption | null = null;
   /** Members whose repair has been reported. Once each, so that a member cannot flood the events. */
-  readonly #told = new Set<AidText>();
+  readonly #reported = new Set<AidText>();
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
     this.#deps = deps;
-    deps.fence.diverged.on((peer, standing, mesh) => this.#onApart(peer, standing, mesh));
+    deps.fence.diverged.on((peer, standing, mesh) => this.#onOtherRepair(peer, standing, mesh));
   }
 
   follow(id: number, who: string, plan: string | null, mesh: MeshState): void {
@@ -68,13 +68,13 @@ export class LogAdoption {
   }
 
   /** Handles a member that follows a different repair. */
-  #onApart(from: AidText, standing: Standing, mesh: MeshState): void {
+  #onOtherRepair(from: AidText, standing: Standing, mesh: MeshState): void {
     const { repair } = standing;
     if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) return;
     const host = this.#hostOf(mesh);
     if (host === from && this.#copying === null) this.#begin({ from, standing, mesh, command: null });
-    if (host !== undefined || this.#told.has(from)) return;
-    this.#told.add(from);
+    if (host !== undefined || this.#reported.has(from)) return;
+    this.#reported.add(from);
     const text = `${this.#node.nameOf(from)} reports that the quorum was repaired at ${this.#node.nameOf(aidText(repair.heir))}; this node changes nothing until the owner confirms: see \`robonet status\``;
     this.#node.event('REPAIR_OFFERED', 'warning', text, from, null);
   }
@@ -86,12 +86,12 @@ export class LogAdoption {
     return record === undefined ? undefined : aidText(record.voter);
   }
 
-  #begin(what: Pick<Copying, 'from' | 'standing' | 'mesh' | 'command'>): void {
+  #begin(what: Pick<Adoption, 'from' | 'standing' | 'mesh' | 'command'>): void {
     this.#copying = { ...what, copy: new LogCopy(this.#deps.replica.rulesOf(what.mesh.mesh), what.standing.commit), tries: 0, until: NEVER };
     this.#ask(this.#copying, 1);
   }
 
-  #ask(copying: Copying, tries: number): void {
+  #ask(copying: Adoption, tries: number): void {
     copying.tries = tries;
     copying.until = this.#node.now.mono + LIMITS.answerElections * this.#deps.replica.rulesOf(copying.mesh.mesh).timing.electionMsMax;
     this.#deps.replica.send(copying.from, encodeLogMessage(copying.copy.wants));
@@ -119,14 +119,14 @@ export class LogAdoption {
     else this.#fail(copying, 'it stopped sending; try again in a minute');
   }
 
-  #fail({ from, command }: Copying, why: string): void {
+  #fail({ from, command }: Adoption, why: string): void {
     this.#copying = null;
     const text = `the log of ${this.#node.nameOf(from)} was not adopted: ${why}`;
     if (command !== null) this.#node.refuse(command.id, 'RN-MESH-055', text);
     else this.#node.incident('CONSENSUS_REFUSED', 'warning', text, from, from);
   }
 
-  #finish(copying: Copying): void {
+  #finish(copying: Adoption): void {
     const { from, mesh, copy, command } = copying;
     const { fx } = this.#node;
     const next = this.#deps.replica.preview(mesh, copy);
@@ -139,13 +139,13 @@ export class LogAdoption {
     if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
     if (command.plan !== plan.id) return this.#node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${command.plan}`);
     this.#deps.replica.exchange(mesh, copy);
-    this.#told.clear();
+    this.#reported.clear();
     const text = `at the owner's request this node follows the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;
     this.#node.event('LEDGER_FOLLOWED', 'warning', text, from, null, { repair: plan.repair?.id ?? null });
     fx.reply({ id, kind: 'done', value: { ...plan, done: true } });
   }
 
-  #faultOf({ from, standing: { repair }, mesh, command }: Copying, next: MeshState): string | undefined {
+  #faultOf({ from, standing: { repair }, mesh, command }: Adoption, next: MeshState): string | undefined {
     if (mesh !== this.#node.mesh || (command === null && this.#hostOf(mesh) !== from)) return "this node's log has changed meanwhile";
     const newest = next.log.repairs.at(-1);
     const isAsSaid =
@@ -155,7 +155,7 @@ export class LogAdoption {
     return next.registry.members.has(this.#node.self.text) ? undefined : 'this node is not a member in that log; run `robonet leave` and join again';
   }
 
-  #plan({ from, mesh }: Copying, next: MeshState): FollowPlan {
+  #plan({ from, mesh }: Adoption, next: MeshState): FollowPlan {
     const { crypto, now } = this.#node;
     // Prefer the locally known names, because the other log could assign any.
     const name = (text: AidText): string => mesh.member(text)?.name ?? `${next.member(text)?.name ?? text} (not known here)`;

@@ -50,7 +50,7 @@ export class QuorumRepair {
       const { mesh } = node;
       if (mesh === null) return node.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
       const lost = mesh.log.appended.voters.filter((voter) => this.#isLost(voter, answers));
-      const alive = this.#signOfLife(mesh, lost, answers);
+      const alive = this.#whyNotLost(mesh, lost, answers);
       if (alive !== undefined) return node.refuse(id, 'RN-MESH-053', alive);
       // Keep uncommitted entries on disk, because the lost voters may have committed them.
       const { stored } = mesh.log;
@@ -81,7 +81,7 @@ export class QuorumRepair {
   }
 
   /** Why the quorum is not considered lost; undefined if it is. */
-  #signOfLife(mesh: MeshState, lost: readonly AidText[], answers: Answers): string | undefined {
+  #whyNotLost(mesh: MeshState, lost: readonly AidText[], answers: Answers): string | undefined {
     const { now, startedAt } = this.#node;
     const { appended, commitIndex } = mesh.log;
     const reached = appended.voters.length - lost.length;

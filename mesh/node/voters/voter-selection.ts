@@ -6,7 +6,7 @@ import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
 import { effectiveRole, type Member } from '#mesh/admission/registry.ts';
 import { hasAdmin } from '#mesh/approvals/operators.ts';
 import { openRequests } from '#mesh/approvals/state.ts';
-import { type Candidate, type Circumstances, isEligible, planVoters, type VoterStep } from '#mesh/consensus/growth/plan-voters.ts';
+import { type Candidate, type SelectionInputs, isEligible, planVoters, type VoterStep } from '#mesh/consensus/growth/plan-voters.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { writeVoteArgs } from '#mesh/ledger/vote-args.ts';
 import type { ApprovalRequests } from '#mesh/node/approvals/approval-requests.ts';
@@ -56,13 +56,13 @@ export class VoterSelection {
     this.#nextAt = now.mono + LIMITS.growthMs;
     if (mesh === null || !mesh.isVoter(self.text)) return;
     const members = [...mesh.registry.members.values()];
-    this.#look(members);
+    this.#trackLiveness(members);
     if (!(mesh.log.decides || this.#resigns(self.text)) || this.#node.options.choosesVoters === false) return;
     // Wait until pending voter requests have finished.
     if (openRequests(mesh.approvals).some(({ order }) => order.operation.startsWith('voter-'))) return;
     const { voters, quorum } = mesh.log.config;
     if (voters.some((text) => !mesh.ledger.approvers.granted.has(text))) return;
-    const standards = this.#standards(mesh);
+    const standards = this.#criteria(mesh);
     const step = planVoters(
       members.map((member) => this.#candidate(member, mesh, standards.scoreMin)),
       {
@@ -85,7 +85,7 @@ export class VoterSelection {
       const member = mesh.registry.members.get(text);
       if (member === undefined) continue;
       const order = { operation, args: writeVoteArgs(false), targets: [member.aid] } as const;
-      const done = (failed: Refusal | undefined): void => this.#told(member, step, failed, standards.dayMs);
+      const done = (failed: Refusal | undefined): void => this.#reportChange(member, step, failed, standards.dayMs);
       this.#deps.requests.propose(order, step.why, { person: false, untilSettled: true, done });
     }
   }
@@ -100,7 +100,7 @@ export class VoterSelection {
     return ['vote', 'done'].includes((text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.drain ?? '');
   }
 
-  #told({ text, name }: Member, { kind, why }: NonNullable<VoterStep>, failed: Refusal | undefined, dayMs: Millis): void {
+  #reportChange({ text, name }: Member, { kind, why }: NonNullable<VoterStep>, failed: Refusal | undefined, dayMs: Millis): void {
     const what = kind === 'give' ? 'becomes a voter' : 'is no longer a voter';
     if (failed === undefined) return this.#node.event('VOTERS_CHOSEN', 'notice', `${name} ${what}: ${why}`, text, null);
     // Back off after a denial.
@@ -113,18 +113,18 @@ export class VoterSelection {
     const { mesh } = this.#node;
     const member = mesh?.registry.members.get(text);
     if (mesh === null || member === undefined) return false;
-    const standards = this.#standards(mesh);
+    const standards = this.#criteria(mesh);
     return isEligible(this.#candidate(member, mesh, standards.scoreMin), standards);
   }
 
-  #standards(mesh: MeshState): Pick<Circumstances, 'scoreMin' | 'ageMs' | 'dayMs'> {
+  #criteria(mesh: MeshState): Pick<SelectionInputs, 'scoreMin' | 'ageMs' | 'dayMs'> {
     const { genesis } = mesh.mesh;
     const profile = TRUST_PROFILES[genesis.trustProfile];
     const ageMs = Math.max(0, this.#node.now.wall - genesis.foundedAt);
     return { scoreMin: thetaEffective(ageMs, profile), ageMs, dayMs: Math.min(DAY, profile.timeScaleMs) };
   }
 
-  #look(members: readonly Member[]): void {
+  #trackLiveness(members: readonly Member[]): void {
     const { now, self } = this.#node;
     for (const text of this.#seen.keys()) if (!members.some((member) => member.text === text)) this.#seen.delete(text);
     for (const { text } of members) {

@@ -10,7 +10,7 @@ const DATA_PROCESSING = { cores: 2, memoryBytes: 900 * 1024 * 1024 };
 const COMPUTE_GPUS = new Set(['NVIDIA', 'AMD']);
 
 /** Inputs besides the hardware record. */
-export interface Circumstances {
+export interface CapabilityInputs {
   readonly profile: string;
   readonly agentVersion: string;
   /** Where the agent keeps its state. */
@@ -20,7 +20,7 @@ export interface Circumstances {
 }
 
 /** The capabilities that a node announces, capped by its cgroup limits. */
-export function judgeCapabilities(machine: HardwareRecord, facts: Circumstances): Capabilities {
+export function judgeCapabilities(machine: HardwareRecord, facts: CapabilityInputs): Capabilities {
   const record = within(machine, facts.allowance);
   const disk = record.disks.find((candidate) => candidate.root) ?? record.disks[0];
   return {

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Face, SHOWN_MS } from './face.ts';
-import { Light, type Mood } from './light.ts';
+import { StatusDisplay, SHOWN_MS } from './face.ts';
+import { Light, type LightState } from './light.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -20,9 +20,9 @@ afterEach(() => {
 const led = (file: string): string => readFileSync(join(folder, 'ACT', file), 'utf8').trim();
 
 describe('the face of a board', () => {
-  let mood: Mood = 'trouble';
-  const faceOf = (light: Light | null, isAppliance = true): Face =>
-    new Face({
+  let mood: LightState = 'trouble';
+  const faceOf = (light: Light | null, isAppliance = true): StatusDisplay =>
+    new StatusDisplay({
       runDirectory: folder,
       isAppliance,
       light,

@@ -5,12 +5,12 @@ import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { Log } from '#core/log/log.ts';
 import { SECOND, type Millis } from '#core/time/time.ts';
-import type { Light, Mood } from './light.ts';
+import type { Light, LightState } from './light.ts';
 import { type ScreenFacts, screenText } from './screen.ts';
 
-export interface FaceOptions {
+export interface StatusDisplayOptions {
   readonly runDirectory: string;
-  readonly facts: () => Omit<ScreenFacts, 'isSought'> & { readonly mood: Mood };
+  readonly facts: () => Omit<ScreenFacts, 'isSought'> & { readonly mood: LightState };
   /** On a dedicated machine, roboNet owns the screen and drives the LED without being asked. */
   readonly isAppliance: boolean;
   readonly light: Light | null;
@@ -20,13 +20,13 @@ export interface FaceOptions {
 /** How long `robonet blink` lasts. */
 export const SHOWN_MS: Millis = 30 * SECOND;
 
-export class Face {
-  readonly #options: FaceOptions;
+export class StatusDisplay {
+  readonly #options: StatusDisplayOptions;
   #text = '';
   #soughtUntil = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(options: FaceOptions) {
+  constructor(options: StatusDisplayOptions) {
     this.#options = options;
   }
 

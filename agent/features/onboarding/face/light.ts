@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import type { Millis } from '#core/time/time.ts';
 import { LIGHTS } from '#provisioner/plan/unit.ts';
 
-export type Mood = 'fine' | 'looking' | 'waiting' | 'trouble' | 'here';
+export type LightState = 'fine' | 'looking' | 'waiting' | 'trouble' | 'here';
 
 /** Alternating on and off times in milliseconds, repeated. Empty restores the usual trigger. */
-const PATTERNS: Readonly<Record<Mood, readonly Millis[]>> = {
+const PATTERNS: Readonly<Record<LightState, readonly Millis[]>> = {
   fine: [],
   looking: [1_000, 1_000],
   waiting: [200, 300, 200, 1_300],
@@ -23,7 +23,7 @@ export class Light {
   readonly #folder: string;
   readonly #usual: string;
   readonly #brightest: string;
-  #mood: Mood = 'fine';
+  #state: LightState = 'fine';
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   private constructor(folder: string, name: string) {
@@ -42,10 +42,10 @@ export class Light {
   }
 
   /** Sets the pattern. Returns false if the LED cannot be controlled. */
-  show(mood: Mood): boolean {
-    if (mood === this.#mood) return true;
+  show(mood: LightState): boolean {
+    if (mood === this.#state) return true;
     clearTimeout(this.#timer);
-    this.#mood = mood;
+    this.#state = mood;
     const pattern = PATTERNS[mood];
     if (pattern.length === 0) return this.#write('trigger', this.#usual);
     return this.#write('trigger', 'none') && this.#flash(pattern, 0);

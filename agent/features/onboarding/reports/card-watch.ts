@@ -31,9 +31,9 @@ export class CardWatch {
   constructor(options: CardWatchOptions) {
     this.#options = options;
     this.#unsubscribe = options.node.onEvent(({ code }) => {
-      if (['TOKEN_ISSUED', 'JOINED', 'LEDGER_RESTORED'].includes(code)) this.#lookSoon();
+      if (['TOKEN_ISSUED', 'JOINED', 'LEDGER_RESTORED'].includes(code)) this.#checkSoon();
     });
-    this.#lookSoon();
+    this.#checkSoon();
   }
 
   /** For the status. */
@@ -52,16 +52,16 @@ export class CardWatch {
     this.#unsubscribe();
   }
 
-  #lookSoon(): void {
+  #checkSoon(): void {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.#look().catch((error: unknown) => {
+      this.#check().catch((error: unknown) => {
         this.#options.log('debug', `cannot list card invitations: ${messageOf(error)}`);
       });
     }, LOOK_MS / this.#options.clockRate).unref();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { node, pending } = this.#options;
     const status = node.status();
     const invitations = status.state === 'member' ? await node.invitations() : [];
@@ -72,7 +72,7 @@ export class CardWatch {
     this.#overdue = silent.filter(({ tokenId }) => (this.#silences.get(tokenId) ?? 0) * LOOK_MS >= CARD_SILENT_MS_MAX);
     for (const card of this.#overdue)
       if (!told.has(card.tokenId)) node.record({ code: 'CARD_SILENT', severity: 'notice', text: wordsFor(card), data: { tokenId: card.tokenId } });
-    if (silentCards(invitations, []).length > 0) this.#lookSoon();
+    if (silentCards(invitations, []).length > 0) this.#checkSoon();
   }
 }
 

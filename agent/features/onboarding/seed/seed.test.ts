@@ -10,7 +10,7 @@ import type { JoinOptions, NodeState, StatusView } from '#mesh/node/state/views.
 import { withoutInvitation } from '#provisioner/seed/erase-invitation.ts';
 import { readSeed } from '#provisioner/seed/seed.ts';
 import { followSeed, seedOrder } from './apply.ts';
-import { Newcomer } from './newcomer.ts';
+import { SeedJoiner } from './seed-joiner.ts';
 import { describeSeedStep, planSeed } from './plan.ts';
 import { seedReport } from '#agent/platform/seed-report.ts';
 import { destroyWish, openWish, rememberWish } from './wish.ts';
@@ -167,7 +167,14 @@ describe('a newcomer', () => {
   }
   const newcomer = (node: Pick<ReturnType<typeof nodeThat>, 'node'>['node'], wish: JoinOptions | null) => {
     rememberWish(folder, wish ?? { mode: 'request', mesh: null, expect: null, peers: [] });
-    return new Newcomer({ node, wish, report: { state: 'followed' }, destroyWish: () => destroyWish(folder), onChange: () => undefined, log: () => undefined });
+    return new SeedJoiner({
+      node,
+      wish,
+      report: { state: 'followed' },
+      destroyWish: () => destroyWish(folder),
+      onChange: () => undefined,
+      log: () => undefined,
+    });
   };
   const invited: JoinOptions = { mode: 'token', token, peers: [] };
 

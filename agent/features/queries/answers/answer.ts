@@ -6,7 +6,7 @@ import type { Row } from '#agent/features/queries/declarations/question.ts';
 
 export type HealthSource = Pick<HealthInterface, 'refresh' | 'current'>;
 
-export interface Around {
+export interface QuerySources {
   readonly health: HealthSource;
   readonly facts: FactsRoot;
   readonly mesh: Pick<MeshNode, 'status' | 'ping'>;
@@ -15,4 +15,4 @@ export interface Around {
 }
 
 /** Answers one question. */
-export type Answerer = (around: Around) => Promise<readonly Row[]> | readonly Row[];
+export type Answerer = (around: QuerySources) => Promise<readonly Row[]> | readonly Row[];

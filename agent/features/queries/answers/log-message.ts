@@ -24,7 +24,7 @@ const NO_SEVERITY = SEVERITIES.length;
 const TROUBLE =
   /\b(?:errors?|fail(?:s|ed|ure|ures|ing)?|fatal|critical|crit|panic|emerg(?:ency)?|alert|warn(?:ing|ings)?|denied|refused|segfault|oops|corrupt(?:ed|ion)?|timed out|timeout|unable|cannot|could not|out of memory|killed process|under-?voltage)\b/i;
 
-interface Said {
+interface MessageGroup {
   readonly rank: number;
   readonly count: number;
   readonly at: Millis;
@@ -34,7 +34,7 @@ interface Said {
 
 /** Rows for the question `logs`. */
 export function rowsOf(messages: Iterable<LogMessage>, now: Millis): readonly Row[] {
-  const known = new Map<string, Said>();
+  const known = new Map<string, MessageGroup>();
   for (const { priority, at, program, text } of messages) {
     if (at < now - LIMITS.logMsMax || (priority === null ? !TROUBLE.test(text.slice(0, LIMITS.valueCharactersMax)) : priority > WARNING)) continue;
     const said = { rank: priority ?? NO_SEVERITY, count: 1, at, program: clean(program), text: clean(text) };

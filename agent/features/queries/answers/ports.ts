@@ -1,4 +1,4 @@
-/** The TCP ports that this machine reports itself. The requester adds the view from outside (../outside.ts). */
+/** The TCP ports that this machine reports itself. The requester adds the view from outside (../port-scanner.ts). */
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';

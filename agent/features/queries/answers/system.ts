@@ -2,7 +2,7 @@
 import { networkInterfaces } from 'node:os';
 import type { Row } from '#agent/features/queries/declarations/question.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { Answerer, Around } from './answer.ts';
+import type { Answerer, QuerySources } from './answer.ts';
 import { outputOf } from './program.ts';
 
 /** By systemd's active state, in the order of the rows. */
@@ -19,7 +19,7 @@ export const services: Answerer = async (around) => {
 };
 
 /** A replica is started again and again, so systemd never lists it as failed. */
-export function failingReplicas({ health, mesh }: Around): readonly Row[] {
+export function failingReplicas({ health, mesh }: QuerySources): readonly Row[] {
   const { aid } = mesh.status().self;
   return health
     .current()

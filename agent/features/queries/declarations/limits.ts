@@ -25,15 +25,15 @@ export const QUESTION_LIMITS = {
   /** Ports probed on one node; the rest are skipped. */
   portsMax: 400,
   /** How long a port may take to respond: enough for one retransmission. */
-  knockMsMax: 1.5 * SECOND,
+  probeMsMax: 1.5 * SECOND,
   /** How long to wait for an open port's greeting, and for it to close. */
   greetingMsMax: SECOND,
   farewellMsMax: SECOND / 2,
   /** Concurrent port probes from this node; further ones wait. */
-  knocksMax: 500,
+  probesMax: 500,
   /** How long a member may take to probe this node, and how many members are tried. */
-  knockedMsMax: 15 * SECOND,
-  knockersMax: 3,
+  remoteProbeMsMax: 15 * SECOND,
+  probersMax: 3,
   /** How far back the system log is read, and the most messages and bytes read from the end of each log. */
   logMsMax: HOUR,
   logMessagesMax: 5_000,

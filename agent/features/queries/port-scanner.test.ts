@@ -7,7 +7,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
-import { compareWith, KNOCK_VERB } from './outside.ts';
+import { compareWith, PROBE_METHOD } from './port-scanner.ts';
 import { type AskedMesh, type Outcome, Questions } from './questions.ts';
 import type { Row } from './declarations/question.ts';
 
@@ -23,7 +23,7 @@ async function listen(host: string, port = 0): Promise<Server & { readonly port:
   return Object.assign(server, { port: (server.address() as AddressInfo).port }); // a TCP server has one
 }
 
-/** A server on a port that is always knocked at and free here. */
+/** A server on a port that is always probed and free here. */
 async function listenWellKnown(host: string): Promise<Server & { readonly port: number }> {
   for (const port of [...WELL_KNOWN_PORTS.keys()].filter((each) => each > 10_000)) {
     const server = await listen(host, port).catch(() => null);
@@ -32,9 +32,9 @@ async function listenWellKnown(host: string): Promise<Server & { readonly port: 
   throw new Error('no well-known port is free');
 }
 
-/** Members that see each other on loopback; `refuses` may not be asked to knock. */
-function mesh(names: readonly string[], refuses: readonly string[] = []): ReadonlyMap<string, Questions> & { readonly knocked: string[] } {
-  const knocked: string[] = [];
+/** Members that see each other on loopback; `refuses` may not be asked to probe. */
+function mesh(names: readonly string[], refuses: readonly string[] = []): ReadonlyMap<string, Questions> & { readonly probed: string[] } {
+  const probed: string[] = [];
   const members = new Map<string, Questions>();
   const view = (name: string, observer: string): NodeView =>
     ({
@@ -55,17 +55,17 @@ function mesh(names: readonly string[], refuses: readonly string[] = []): Readon
       ping: () => Promise.resolve({ rttMs: 1 }),
       request: async (aid, verb, body) => {
         const name = aid.slice(3);
-        if (verb === KNOCK_VERB && refuses.includes(name)) throw new Fault('RN-MESH-030', 'it needs trust level T1 here');
+        if (verb === PROBE_METHOD && refuses.includes(name)) throw new Fault('RN-MESH-030', 'it needs trust level T1 here');
         return members.get(name)!.answer(body, verb as 'question', `rn1${observer}`);
       },
       linkedHost: (aid) => {
-        knocked.push(`${observer} at ${aid.slice(3)}`);
+        probed.push(`${observer} at ${aid.slice(3)}`);
         return '127.0.0.1';
       },
     };
     members.set(observer, new Questions(around, openFacts(null)));
   }
-  return Object.assign(members, { knocked });
+  return Object.assign(members, { probed });
 }
 
 const rowsOf = (outcome: Outcome | undefined): readonly Row[] => {
@@ -76,7 +76,7 @@ const rowOf = (rows: readonly Row[], port: number): Row | undefined => rows.find
 const request = { question: 'ports', needs: '', deadlineMs: 30_000 } as const;
 
 describe('ports of a node (K-24)', () => {
-  it('are what the one who asks reaches, beside what the machine lists; nothing stays open behind a knock', async () => {
+  it('are what the one who asks reaches, beside what the machine lists; nothing stays open after a probe', async () => {
     const [listed, hidden] = [await listen('0.0.0.0'), await listenWellKnown('127.0.0.1')];
     let met = 0;
     for (const server of [listed, hidden]) server.on('connection', () => (met += 1));
@@ -85,8 +85,8 @@ describe('ports of a node (K-24)', () => {
     expect(rowOf(rows, listed.port)).toEqual({ port: `tcp ${String(listed.port)}`, service: null, state: 'open', from: 'attic' });
     // The kernel's table has it for this machine alone, and it answers at the address of the link: what a redirection or a rootkit looks like.
     expect(rowOf(rows, hidden.port)).toMatchObject({ state: 'open, not listed', from: 'attic' });
-    expect(members.knocked).toEqual(['attic at shed']);
-    // Other tests may knock here too.
+    expect(members.probed).toEqual(['attic at shed']);
+    // Other tests may probe it too.
     expect(met).toBeGreaterThanOrEqual(2);
     for (const server of [listed, hidden]) await expect.poll(() => new Promise((resolve) => server.getConnections((_, count) => resolve(count)))).toBe(0);
   });
@@ -96,7 +96,7 @@ describe('ports of a node (K-24)', () => {
     const members = mesh(['attic', 'cellar', 'shed'], ['shed']);
     const rows = rowsOf((await members.get('cellar')!.ask({ ...request, on: ['cellar'] }))[0]);
     expect(rowOf(rows, server.port)).toMatchObject({ state: 'open', from: 'attic' });
-    expect(members.knocked).toEqual(['attic at cellar']);
+    expect(members.probed).toEqual(['attic at cellar']);
   });
 
   it('are unknown where nobody else can look, and it is said why', async () => {
@@ -111,17 +111,17 @@ describe('ports of a node (K-24)', () => {
   });
 });
 
-describe('a member that is asked to knock', () => {
-  it('knocks at the one who asks and at nobody else, one time after the other, at so many ports', async () => {
+describe('a member that is asked to probe', () => {
+  it('probes only the requester, one request at a time, and a limited number of ports', async () => {
     const server = await listen('127.0.0.1');
     const members = mesh(['attic', 'shed']);
-    const knock = (ports: readonly number[]): Promise<Uint8Array> => members.get('attic')!.answer(encodeMessage({ ports }), KNOCK_VERB, 'rn1shed');
-    const [first, second] = await Promise.allSettled([knock([server.port]), knock([server.port])]);
+    const probe = (ports: readonly number[]): Promise<Uint8Array> => members.get('attic')!.answer(encodeMessage({ ports }), PROBE_METHOD, 'rn1shed');
+    const [first, second] = await Promise.allSettled([probe([server.port]), probe([server.port])]);
     expect([first.status, second.status]).toEqual(['fulfilled', 'rejected']);
-    expect(members.knocked).toEqual(['attic at shed']);
-    await expect(members.get('attic')!.answer(encodeMessage({ ports: [1], host: '10.0.0.1' }), KNOCK_VERB, 'rn1x')).rejects.toThrow('cannot read');
+    expect(members.probed).toEqual(['attic at shed']);
+    await expect(members.get('attic')!.answer(encodeMessage({ ports: [1], host: '10.0.0.1' }), PROBE_METHOD, 'rn1x')).rejects.toThrow('cannot read');
     await expect(
-      members.get('attic')!.answer(encodeMessage({ ports: Array.from({ length: LIMITS.portsMax + 1 }, () => 1) }), KNOCK_VERB, 'rn1y'),
+      members.get('attic')!.answer(encodeMessage({ ports: Array.from({ length: LIMITS.portsMax + 1 }, () => 1) }), PROBE_METHOD, 'rn1y'),
     ).rejects.toThrow('cannot read');
   });
 });

@@ -6,7 +6,7 @@ import type { Session } from '#mesh/session/session.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
 import type { BorderCall } from './messages.ts';
 
-export class Line {
+export class SiteConnection {
   readonly session: Session;
   /** The site that was dialled; null for an incoming connection. */
   readonly wanted: AidText | null;

@@ -13,28 +13,28 @@ import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/ident
 import { addressText } from '#mesh/membership/address-policy.ts';
 import type { BorderCore } from './core.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
-import type { Line } from './line.ts';
+import type { SiteConnection } from './site-connection.ts';
 import { encodeChallenge, encodeMeeting, encodeProof, readChallenge, readMeeting, readProof } from './messages.ts';
 import type { Neighbour } from './neighbour.ts';
 import type { Applicant } from './step.ts';
 
-export class Meetings {
+export class Authenticator {
   readonly #core: BorderCore;
   /** The ephemeral identity of this end of all connections. */
   readonly #end: Aid;
-  readonly #up: (line: Line, neighbour: Neighbour) => void;
+  readonly #up: (line: SiteConnection, neighbour: Neighbour) => void;
   /** Meshes that want to federate and are not known here. */
   readonly applicants = new Map<AidText, Applicant>();
-  #tellAt: Millis = 0;
+  #nextEventAt: Millis = 0;
 
-  constructor(core: BorderCore, end: Aid, up: (line: Line, neighbour: Neighbour) => void) {
+  constructor(core: BorderCore, end: Aid, up: (line: SiteConnection, neighbour: Neighbour) => void) {
     this.#core = core;
     this.#end = end;
     this.#up = up;
   }
 
   /** Starts authentication on a dialled connection. */
-  begin(line: Line): void {
+  begin(line: SiteConnection): void {
     const wanted = this.#core.siteOf(line);
     const { home } = this.#core;
     if (wanted === undefined || home === null) return line.session.close('SHUTDOWN');
@@ -42,7 +42,7 @@ export class Meetings {
     line.call('site.meet', encodeMeeting({ wanted: wanted.site.aid, siteKeyLog: sites.siteKeyLog, challenge: line.challenge, name }));
   }
 
-  onMeet(line: Line, id: number, body: Uint8Array): void {
+  onMeet(line: SiteConnection, id: number, body: Uint8Array): void {
     const meeting = readMeeting(body);
     const { own, crypto } = this.#core;
     if (meeting === undefined || line.hasMet || line.session.initiator) return this.#core.misbehaved(line, 'its introduction is malformed');
@@ -65,8 +65,8 @@ export class Meetings {
     const text = aidText(aid);
     const fingerprint = fingerprintOf(aid);
     const { now } = this.#core;
-    if (!this.applicants.delete(text) && now.mono >= this.#tellAt) {
-      this.#tellAt = now.mono + LIMITS.applicantsToldMs;
+    if (!this.applicants.delete(text) && now.mono >= this.#nextEventAt) {
+      this.#nextEventAt = now.mono + LIMITS.applicantsToldMs;
       const words = `the mesh "${name}" (${fingerprint}) wants to federate; to allow it: robonet federation add ${fingerprint}`;
       this.#core.out.events.push({ code: 'SITE_ASKS', severity: 'notice', text: words, site: text });
     }
@@ -76,14 +76,14 @@ export class Meetings {
   }
 
   /** Asks the local voters to sign the peer's challenge. */
-  onChallenge(line: Line, body: Uint8Array): void {
+  onChallenge(line: SiteConnection, body: Uint8Array): void {
     const challenge = readChallenge(body);
     const wanted = this.#core.siteOf(line);
     if (challenge === undefined || wanted === undefined) return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'it gives no challenge');
-    this.#stand(line, wanted.site.aid, challenge);
+    this.#requestSignatures(line, wanted.site.aid, challenge);
   }
 
-  onProve(line: Line, id: number, body: Uint8Array): void {
+  onProve(line: SiteConnection, id: number, body: Uint8Array): void {
     const proof = readProof(body);
     const { claimed } = line;
     const { own, crypto } = this.#core;
@@ -93,10 +93,10 @@ export class Meetings {
     if (!isBacked(crypto, claimed.seats, { line: end, to: own, challenge: line.challenge }, proof.words))
       return this.#core.turnAway(line.session, 'IDENTITY_BAD', "too few of that mesh's voters have signed");
     line.proving = id;
-    this.#stand(line, claimed.seats.site, claimed.challenge);
+    this.#requestSignatures(line, claimed.seats.site, claimed.challenge);
   }
 
-  #stand(line: Line, to: Aid, challenge: Uint8Array): void {
+  #requestSignatures(line: SiteConnection, to: Aid, challenge: Uint8Array): void {
     this.#core.out.stands.push({ connection: line.session.id, stand: { line: this.#end, to, challenge } });
   }
 
@@ -115,7 +115,7 @@ export class Meetings {
   }
 
   /** Verifies the other mesh's proof. */
-  onProof(line: Line, body: Uint8Array): void {
+  onProof(line: SiteConnection, body: Uint8Array): void {
     const proof = readProof(body);
     const wanted = this.#core.siteOf(line);
     const { own, crypto } = this.#core;
@@ -134,7 +134,7 @@ export class Meetings {
   }
 
   /** Handles the other mesh's refusal. */
-  onRefused(line: Line, code: string): void {
+  onRefused(line: SiteConnection, code: string): void {
     const wanted = this.#core.siteOf(line);
     if (wanted !== undefined) {
       wanted.why =

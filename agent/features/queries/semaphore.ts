@@ -1,6 +1,6 @@
 /** A semaphore that admits waiters in order. */
 
-export class Places {
+export class Semaphore {
   #free: number;
   readonly #waiting: (() => void)[] = [];
 

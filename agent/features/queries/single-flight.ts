@@ -4,7 +4,7 @@
  */
 import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 
-export class Fresh<Value> {
+export class SingleFlight<Value> {
   /** Running and recently finished computations. */
   readonly #known = new Map<string, Promise<Value>>();
 

@@ -8,18 +8,18 @@ import { decodeFederationMessage, type FederationMessage, placeOf } from '#mesh/
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import type { BorderCore } from './core.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
-import type { Line } from './line.ts';
+import type { SiteConnection } from './site-connection.ts';
 import { decodeMark, encodeMail, encodeMark, readMail } from './messages.ts';
 import type { Neighbour } from './neighbour.ts';
 
-export class Post {
+export class MessageTransfer {
   readonly #core: BorderCore;
 
   constructor(core: BorderCore) {
     this.#core = core;
   }
 
-  onMail(line: Line, neighbour: Neighbour, id: number, body: Uint8Array): void {
+  onMail(line: SiteConnection, neighbour: Neighbour, id: number, body: Uint8Array): void {
     const mail = readMail(body);
     const { own } = this.#core;
     if (mail === undefined || own === null) return this.#core.misbehaved(line, 'its letters do not decode');
@@ -57,7 +57,7 @@ export class Post {
   }
 
   /** Handles the peer's read position in response to sent messages. */
-  onRead(line: Line, neighbour: Neighbour, body: Uint8Array): void {
+  onRead(line: SiteConnection, neighbour: Neighbour, body: Uint8Array): void {
     const theirs = decodeMark(body);
     if (theirs === undefined) return this.#core.misbehaved(line, 'its answer to letters does not decode');
     neighbour.mailUntil = NEVER;
@@ -82,7 +82,7 @@ export class Post {
     if (neighbour.mailUntil === NEVER) this.#write(neighbour, line);
   }
 
-  #write(neighbour: Neighbour, line: Line): void {
+  #write(neighbour: Neighbour, line: SiteConnection): void {
     const decision = neighbour.mail(this.#core.crypto);
     if (decision.kind === 'send') {
       neighbour.mailUntil = this.#core.now.mono + LIMITS.mailMsMax;

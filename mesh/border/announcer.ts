@@ -5,42 +5,42 @@ import { SUMMARY, TRANSIT } from '#mesh/federation/site-order.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import type { BorderCore } from './core.ts';
 import { BORDER_LIMITS as LIMITS } from './limits.ts';
-import type { Line } from './line.ts';
+import type { SiteConnection } from './site-connection.ts';
 import { decodeNews, encodeNews } from './messages.ts';
 import type { Neighbour } from './neighbour.ts';
 import { heardFrom, newsFor, type SiteNews } from './news.ts';
 import type { Home } from './step.ts';
 
-export class Telling {
+export class Announcer {
   readonly #core: BorderCore;
 
   constructor(core: BorderCore) {
     this.#core = core;
   }
 
-  onNews(line: Line, neighbour: Neighbour, id: number, body: Uint8Array): void {
+  onNews(line: SiteConnection, neighbour: Neighbour, id: number, body: Uint8Array): void {
     const news = decodeNews(body);
     const { own } = this.#core;
     if (news === undefined || own === null) return this.#core.misbehaved(line, 'its news does not decode');
     neighbour.news = heardFrom(own, neighbour.site.aid, news);
     line.answer(id, new Uint8Array(0));
-    this.tellAll();
+    this.announceAll();
   }
 
-  tellAll(): void {
-    for (const neighbour of this.#core.neighbours.values()) this.tell(neighbour);
+  announceAll(): void {
+    for (const neighbour of this.#core.neighbours.values()) this.announce(neighbour);
   }
 
   /** Sends a neighbour the announcements if they have changed, within a rate limit. */
-  tell(neighbour: Neighbour): void {
+  announce(neighbour: Neighbour): void {
     const { line } = neighbour;
     const { home, own, now, crypto } = this.#core;
     if (line === null || home === null || own === null) return;
     const body = fitting(this.#newsFor(neighbour, home, own));
     const digest = hex(crypto.sha256(body));
-    neighbour.newsAt = digest === neighbour.told ? NEVER : neighbour.toldAt + LIMITS.newsMsMin;
+    neighbour.newsAt = digest === neighbour.announced ? NEVER : neighbour.announcedAt + LIMITS.newsMsMin;
     if (now.mono < neighbour.newsAt) return;
-    Object.assign(neighbour, { told: digest, toldAt: now.mono, newsAt: NEVER });
+    Object.assign(neighbour, { announced: digest, announcedAt: now.mono, newsAt: NEVER });
     line.call('site.news', body);
   }
 

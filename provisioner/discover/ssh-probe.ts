@@ -4,11 +4,11 @@ import { bannerIn } from './banner.ts';
 import type { Sighting } from './sighting.ts';
 
 /** The timeout for a banner. */
-export const lookTimeoutMs = 2_500;
+export const probeTimeoutMs = 2_500;
 const bannerBytesMax = 4_096;
 
 /** Reads one port's banner. */
-export function lookAtSsh(address: string, port: number, timeoutMs: number = lookTimeoutMs): Promise<Sighting> {
+export function probeSsh(address: string, port: number, timeoutMs: number = probeTimeoutMs): Promise<Sighting> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
     let text = '';
@@ -73,7 +73,7 @@ export class BannerProber {
     const job = this.#queue.shift();
     if (job === undefined) return;
     this.#open += 1;
-    void lookAtSsh(job.address, job.port).then((sighting) => {
+    void probeSsh(job.address, job.port).then((sighting) => {
       this.#open -= 1;
       if (!this.#stopped) this.#onSighting(sighting);
       this.#next();

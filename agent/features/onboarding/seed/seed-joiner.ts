@@ -20,7 +20,7 @@ const SPENT: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-006', 'RN-MESH-0
 /** A person denied the request, or the identity is barred, so the node stops asking. */
 const FINAL: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-013', 'RN-MESH-034']);
 
-export interface NewcomerOptions {
+export interface SeedJoinerOptions {
   readonly node: Pick<MeshNode, 'status' | 'join'>;
   /** Null on machines without a seed. */
   readonly report: SeedReport | null;
@@ -31,12 +31,12 @@ export interface NewcomerOptions {
   readonly log: Log;
 }
 
-export class Newcomer {
-  readonly #options: NewcomerOptions;
+export class SeedJoiner {
+  readonly #options: SeedJoinerOptions;
   readonly #stopped = new AbortController();
   #trouble: string | null = null;
 
-  constructor(options: NewcomerOptions) {
+  constructor(options: SeedJoinerOptions) {
     this.#options = options;
   }
 

@@ -6,7 +6,7 @@ import { hostname } from 'node:os';
 import { nodeNameOf } from '#agent/platform/config/load-config.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { Discovery } from '#agent/features/discovery/discovery.ts';
-import { Face } from '#agent/features/onboarding/face/face.ts';
+import { StatusDisplay } from '#agent/features/onboarding/face/face.ts';
 import { Light } from '#agent/features/onboarding/face/light.ts';
 import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
 import { readCapabilities } from '#agent/features/hardware/hardware.ts';
@@ -18,9 +18,9 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 
 /** Long enough for a person to scan the LAN, and shorter than the service's start timeout. */
-const TOLD_MS = 60 * SECOND;
+const SHOWN_MS_MAX = 60 * SECOND;
 
-export interface Trouble {
+export interface StartFailure {
   readonly error: unknown;
   readonly runDirectory: string;
   readonly facts: string | null;
@@ -29,14 +29,14 @@ export interface Trouble {
 }
 
 /** Shows the error until the time is up or the signal aborts. */
-export async function tellTrouble({ error, runDirectory, facts, log, signal }: Trouble): Promise<void> {
+export async function showStartFailure({ error, runDirectory, facts, log, signal }: StartFailure): Promise<void> {
   // The title goes first, because "ENOSPC" alone means little to a user.
   const reason = `its agent cannot run: ${isFault(error) ? `${error.title}: ` : ''}${messageOf(error)}`;
   const name = nodeNameOf(hostname());
   const { model, memoryBytes, macs } = await readCapabilities(openFacts(facts), buildIdentity.version);
   const pending = { reason, model, memoryMebibytes: Math.round(memoryBytes / 1024 ** 2), mac: macs[0] ?? null };
   const discovery = new Discovery({ chosen: [], multicast: true, missesNobody: () => true, onHint: () => undefined, onInterfaces: () => face.refresh(), log });
-  const face = new Face({
+  const face = new StatusDisplay({
     runDirectory,
     isAppliance: true,
     light: Light.find(),
@@ -53,7 +53,7 @@ export async function tellTrouble({ error, runDirectory, facts, log, signal }: T
   await discovery.start();
   face.refresh();
   await new Promise<void>((resolve) => {
-    const timer = setTimeout(resolve, TOLD_MS);
+    const timer = setTimeout(resolve, SHOWN_MS_MAX);
     signal.addEventListener(
       'abort',
       () => {

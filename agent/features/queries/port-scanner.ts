@@ -1,6 +1,6 @@
 /**
  * Finds which of a node's ports are really reachable. A node's own list is not enough: a firewall may block a port, and an intruder may hide one. So the
- * requester also probes the address of its link to that node (knock.ts). This node is probed by another member. A member can only be asked to probe the
+ * requester also probes the address of its link to that node (port-probe.ts). This node is probed by another member. A member can only be asked to probe the
  * requester.
  */
 import { isIP, isIPv4 } from 'node:net';
@@ -13,14 +13,14 @@ import type { AnswerRows } from './answer-codec.ts';
 import { shortIpv6 } from './answers/listeners.ts';
 import { LISTENS_ON } from './answers/ports.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
-import { Fresh } from './fresh.ts';
-import { answersAt } from './knock.ts';
+import { SingleFlight } from './single-flight.ts';
+import { answersAt } from './port-probe.ts';
 import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
-import { Places } from './places.ts';
+import { Semaphore } from './semaphore.ts';
 import type { Row } from './declarations/question.ts';
 
 /** A member asks to be probed from here. Requires T1. */
-export const KNOCK_VERB = 'ports.knock?';
+export const PROBE_METHOD = 'ports.knock?';
 
 const ports = z.array(z.int().min(1).max(65_535)).max(LIMITS.portsMax);
 const wanted = z.strictObject({ ports });
@@ -38,10 +38,10 @@ export interface Seen {
   readonly open: readonly number[];
 }
 
-export class Outside {
+export class PortScanner {
   readonly #mesh: Pick<MeshNode, 'status' | 'request' | 'linkedHost'>;
-  readonly #places = new Places(LIMITS.knocksMax);
-  readonly #fresh = new Fresh<Seen>();
+  readonly #semaphore = new Semaphore(LIMITS.probesMax);
+  readonly #fresh = new SingleFlight<Seen>();
   /** Members that this node is probing or has just probed. */
   readonly #served = new Set<string>();
 
@@ -54,7 +54,7 @@ export class Outside {
     const told = rows.flatMap(({ port }) => portOf(port) ?? []);
     const tried = [...new Set([...told, ...WELL_KNOWN_PORTS.keys()])].slice(0, LIMITS.portsMax);
     const found = await this.#fresh.get(node.aid, async () =>
-      node.self ? this.#byAnother(tried) : { by: this.#mesh.status().self.name, ...(await this.#knock(node.aid, tried)) },
+      node.self ? this.#byAnother(tried) : { by: this.#mesh.status().self.name, ...(await this.#probe(node.aid, tried)) },
     );
     return compareWith(found, rows, left === 0);
   }
@@ -66,16 +66,16 @@ export class Outside {
     this.#served.add(from);
     const beganAt = performance.now();
     try {
-      return encodeMessage(await this.#knock(from, question.ports));
+      return encodeMessage(await this.#probe(from, question.ports));
     } finally {
       setTimeout(() => this.#served.delete(from), Math.max(LIMITS.freshMsMin, performance.now() - beganAt)).unref();
     }
   }
 
-  async #knock(aid: string, tried: readonly number[]): Promise<Omit<Seen, 'by'>> {
+  async #probe(aid: string, tried: readonly number[]): Promise<Omit<Seen, 'by'>> {
     const host = this.#mesh.linkedHost(aid);
     if (host === null) throw new Fault('RN-MESH-023', 'it has no link to that node, so the address is unknown');
-    const open = await Promise.all(tried.map((port) => this.#places.use(async () => ((await answersAt(host, port)) ? [port] : []))));
+    const open = await Promise.all(tried.map((port) => this.#semaphore.use(async () => ((await answersAt(host, port)) ? [port] : []))));
     return { host, open: open.flat() };
   }
 
@@ -84,11 +84,11 @@ export class Outside {
     const { self, nodes } = this.#mesh.status();
     const others = nodes.filter((node) => !node.self && node.liveness === 'up' && node.link === 'open').sort((a, b) => (a.name < b.name ? -1 : 1));
     const first = others.findIndex(({ name }) => name > self.name);
-    const inTurn = [...others.slice(Math.max(0, first)), ...others.slice(0, Math.max(0, first))].slice(0, LIMITS.knockersMax);
+    const inTurn = [...others.slice(Math.max(0, first)), ...others.slice(0, Math.max(0, first))].slice(0, LIMITS.probersMax);
     const refusals: string[] = [];
     for (const { aid, name } of inTurn)
       try {
-        const answer = await this.#mesh.request(aid, KNOCK_VERB, encodeMessage({ ports: tried }), LIMITS.knockedMsMax);
+        const answer = await this.#mesh.request(aid, PROBE_METHOD, encodeMessage({ ports: tried }), LIMITS.remoteProbeMsMax);
         return { by: name, ...decodeMessage(seen, answer) };
       } catch (error) {
         if (!isFault(error)) throw error;

@@ -13,7 +13,7 @@ interface Item {
   sent: number;
 }
 
-export class News {
+export class BroadcastQueue {
   readonly #items = new Map<string, Item>();
 
   get isEmpty(): boolean {
@@ -38,7 +38,7 @@ export class News {
       return;
     }
     this.#items.set(key, { update, told: new Set(from === null ? [] : [from]), sent: 0 });
-    if (this.#items.size > LIMITS.newsMax) this.#dropMostTold();
+    if (this.#items.size > LIMITS.newsMax) this.#dropMostSent();
   }
 
   /** Records that a peer already has an update. */
@@ -82,7 +82,7 @@ export class News {
     for (const [key, { told }] of this.#items) if (present.every((id) => told.has(id))) this.#items.delete(key);
   }
 
-  #dropMostTold(): void {
+  #dropMostSent(): void {
     let worst: string | undefined;
     let sent = -1;
     for (const [key, item] of this.#items)

@@ -12,7 +12,7 @@ interface Answers {
   late: readonly boolean[];
 }
 
-export class Steadiness {
+export class LatenessTracker {
   readonly #answers = new Map<string, Answers>();
 
   /** Records a round-trip time; Infinity for no answer. */

@@ -6,14 +6,14 @@ import { terminalAsker, type Asker } from '#provisioner/screens/asker.ts';
 import { LiveLines } from '#provisioner/screens/live-lines.ts';
 import { Reach, reachOptions } from './reach.ts';
 
-export interface Workbench {
+export interface RunContext {
   readonly asker: Asker;
   readonly live: LiveLines;
   readonly reach: Reach;
 }
 
 /** `--json`, `--yes` and a missing terminal mean that nobody is asked. */
-export function makeWorkbench(invocation: Invocation, context: VerbContext): Workbench {
+export function makeRunContext(invocation: Invocation, context: VerbContext): RunContext {
   const { output } = context;
   const live = new LiveLines(
     {

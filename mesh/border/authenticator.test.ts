@@ -8,8 +8,8 @@ import { NO_SITES } from '#mesh/federation/sites.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { crypto } from '#test/kit/identities.ts';
 import { BorderCore } from './core.ts';
-import { Line } from './line.ts';
-import { Meetings } from './meeting.ts';
+import { SiteConnection } from './site-connection.ts';
+import { Authenticator } from './authenticator.ts';
 import { encodeMeeting } from './messages.ts';
 
 const bytes = (count: number, value: number): Uint8Array => new Uint8Array(count).fill(value);
@@ -54,9 +54,9 @@ test('F-3: who is not known here has little looked at, once for each connection'
     send: ({ code }: { code: string }) => said.push(code),
     refuse: () => said.push('closed'),
   };
-  const newLine = (): Line => new Line(session as unknown as Line['session'], null, bytes(32, 0), 0); // as much of one as a meeting uses
+  const newLine = (): SiteConnection => new SiteConnection(session as unknown as SiteConnection['session'], null, bytes(32, 0), 0); // as much of one as a meeting uses
   const line = newLine();
-  const meetings = new Meetings(core, bytes(32, 8), () => undefined);
+  const meetings = new Authenticator(core, bytes(32, 8), () => undefined);
   const body = encodeMeeting({ wanted: own.site, siteKeyLog: longHistory(), challenge: bytes(32, 1), name: 'stranger' });
   meetings.onMeet(line, 1, body);
   meetings.onMeet(line, 2, body);
