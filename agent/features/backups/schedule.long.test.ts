@@ -37,6 +37,7 @@ test('a schedule runs on its node, and another node reports its age and its fail
     rmSync(folder, { recursive: true });
     expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: expect.stringContaining('found its folder empty') });
     expect((await store('backup', folder, '--on', 'b', '--every', '2d')).err).toContain('found its folder empty');
+    expect((await store('backup', folder, '--on', 'b')).err).toContain('an earlier run found its folder empty');
     expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: '' });
     await store('backup', folder, '--on', 'b', '--off');
     expect(await a.client.call('backups.list', {})).toEqual([]);
