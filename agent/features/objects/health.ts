@@ -54,9 +54,14 @@ export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
 }
 
 function spaceAdvice({ oldVersions, purged, uploads }: Freeable, unreferencedBytes: number): string {
-  const sizes = { 'old-versions': oldVersions.bytes, purged: purged.bytes, uploads: uploads.bytes, unreferenced: unreferencedBytes };
-  const [flag, bytes] = Object.entries(sizes).reduce((largest, each) => (each[1] > largest[1] ? each : largest));
-  const cure = bytes === 0 ? 'delete objects and prune their old versions' : `free the most with \`robonet store prune --${flag}\``;
+  const sizes = {
+    '`robonet store prune --old-versions`': oldVersions.bytes,
+    '`robonet store prune --purged`': purged.bytes,
+    '`robonet store prune --uploads`': uploads.bytes,
+    '`robonet store prune --unreferenced`': unreferencedBytes,
+  };
+  const [command, bytes] = Object.entries(sizes).reduce((largest, each) => (each[1] > largest[1] ? each : largest));
+  const cure = bytes === 0 ? 'delete objects and prune their old versions' : `free the most with ${command}`;
   return `See what uses the space with \`robonet store status\`, and ${cure}; or add a node or a disk.`;
 }
 
