@@ -126,7 +126,7 @@ export class MishapRounds {
     await waitFor('the next steps clear every problem', { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
       const problems = await this.#problems();
       for (const problem of problems) {
-        expect(problem.code, 'a mishap on one node must not disable a plugin everywhere').not.toBe('PLUGIN_DISABLED');
+        expect(problem.code, `a mishap on one node must not disable a plugin everywhere: ${problem.text}`).not.toBe('PLUGIN_DISABLED');
         const key = `${problem.node} ${problem.code} ${problem.next}`;
         if (!dueAt.has(key)) dueAt.set(key, performance.now() + PATIENCE_MS);
         if (performance.now() < dueAt.get(key)!) continue;

@@ -37,7 +37,7 @@ export class LocalPlugins {
     return [...this.supervisors.values()].find(({ tampering }) => tampering !== undefined)?.tampering;
   }
 
-  readonly sync = (): void => this.#parts.platform.health.loop('updating the plugins').runUntilDone(() => this.#sync());
+  readonly sync = (): void => void this.#parts.platform.health.loop('updating the plugins').run(() => this.#sync());
 
   startSkill({ command: [name = '', ...args], environment, files = [], outputs, input }: TaskOrder): Execution | undefined {
     if (name === SCRIPT_SKILL) return this.scripts.start(args[0] ?? '');

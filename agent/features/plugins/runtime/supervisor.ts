@@ -132,7 +132,6 @@ export class Supervisor {
       this.#record('PLUGIN_STARTED', 'info', `${name} ${version} started at ${describeTier(tier)} in ${(performance.now() - startedAt).toFixed(0)} ms`);
     } catch (error) {
       if (signal.aborted) return;
-      // Crashes disable a plugin on every node, so this node's disk must not count as one.
       const refusal = diskRefusalOf(error);
       if (refusal !== undefined) this.#refuse(`the disk ${refusal}`);
       else if (isFault(error)) this.#refuse(error);
@@ -175,6 +174,12 @@ export class Supervisor {
     // systemd signals the plugins' processes together with the agent.
     if (this.#parts.platform.signal.aborted) return;
     const [now, reason] = [performance.now(), printable(text)];
+    // Crashes disable a plugin on every node, so they do not count while this node's disk fails.
+    const fault = this.#parts.platform.problems().find(({ code }) => code.startsWith('STATE_DISK_'));
+    if (fault !== undefined) {
+      this.#refuse(`${reason}, while ${fault.text}`);
+      return this.#onChange();
+    }
     this.#crashTimes = [...this.#crashTimes.filter((at) => now - at < LIMITS.crashWindowMs), now];
     this.activity.behaviour.crashes += 1;
     this.activity.save();
