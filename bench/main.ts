@@ -5,6 +5,7 @@
  *   npm run bench -- wire --rounds 7    one suite
  *   npm run bench -- membership --agents 5,10,30
  *   npm run bench -- use-cases --files mesh-04,queue
+ *   npm run bench -- soak --minutes 30
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
@@ -22,9 +23,10 @@ const { values, positionals } = parseArgs({
     hosts: { type: 'string', default: '1,5,10' },
     agents: { type: 'string', default: '5,30' },
     joiners: { type: 'string', default: '50' },
-    nodes: { type: 'string', default: '50' },
+    nodes: { type: 'string' },
     files: { type: 'string' },
     'idle-seconds': { type: 'string' },
+    minutes: { type: 'string' },
   },
 });
 const unknown = positionals.filter((name) => !SUITES.some((suite) => suite === name));
@@ -45,9 +47,10 @@ const options: SuiteOptions = {
   hosts: numbers(values.hosts),
   agents: numbers(values.agents),
   joiners: numbers(values.joiners),
-  nodes: Number(values.nodes),
+  nodes: values.nodes === undefined ? undefined : Number(values.nodes),
   files: values.files?.split(',') ?? [],
   idleSeconds: values['idle-seconds'] === undefined ? undefined : Number(values['idle-seconds']),
+  minutes: values.minutes === undefined ? undefined : Number(values.minutes),
   say,
 };
 

@@ -1,19 +1,12 @@
 /** What programs have cost the processors so far. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
-/** The kernel counts in hundredths of a second. */
-const TICK_MS = 10;
-
-/** User and system time of these processes together. */
+/** CPU time of these processes together, from the scheduler's nanosecond count of each running thread. */
 export function processorMs(pids: readonly (number | string)[]): number {
-  return pids.reduce<number>((sum, pid) => {
-    const fields =
-      readFileSync(`/proc/${String(pid)}/stat`, 'utf8')
-        .split(') ')[1]
-        ?.split(' ') ?? [];
-    return sum + (Number(fields[11]) + Number(fields[12])) * TICK_MS;
-  }, 0);
+  return pids
+    .flatMap((pid) => readdirSync(`/proc/${String(pid)}/task`).map((thread) => `/proc/${String(pid)}/task/${thread}/schedstat`))
+    .reduce((sum, path) => sum + Number.parseInt(readFileSync(path, 'utf8'), 10) / 1e6, 0);
 }
 
 /** Processes by their command line. */

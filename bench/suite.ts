@@ -7,9 +7,11 @@ export interface SuiteOptions {
   readonly hosts: readonly number[];
   readonly agents: readonly number[];
   readonly joiners: readonly number[];
-  readonly nodes: number;
+  readonly nodes: number | undefined;
   readonly files: readonly string[];
   readonly idleSeconds: number | undefined;
+  /** The duration of the soak. */
+  readonly minutes: number | undefined;
   /** Reports progress. */
   readonly say: (line: string) => void;
 }

@@ -1,7 +1,5 @@
 /** Every benchmark suite by name. */
 import { runColonize } from '#bench/colonize/run.ts';
-import { measureFloor } from '#bench/decisions/floor.ts';
-import { runDecisions } from '#bench/decisions/run.ts';
 import { runFootprint } from '#bench/footprint/run.ts';
 import { joinLine, runJoins } from '#bench/joins/run.ts';
 import { runMembership } from '#bench/membership/run.ts';
@@ -10,9 +8,9 @@ import { runWire } from '#bench/wire/run.ts';
 import { runMapFiles, runOnAll, runTaskCpu, runTransfer } from '#bench/work/comparisons.ts';
 import { runDispatch } from '#bench/work/dispatch.ts';
 import { runWork } from '#bench/work/run.ts';
-import { runScatter } from '#bench/work/scatter.ts';
+import { runFanOut, runScatter } from '#bench/work/scatter.ts';
 import type { Suite, SuiteResult } from './suite.ts';
-import { colonizeTable, decisionTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
+import { colonizeTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
 import { runUseCases, useCaseTable } from './use-cases.ts';
 
 export const suites: Readonly<Record<string, Suite>> = {
@@ -24,12 +22,14 @@ export const suites: Readonly<Record<string, Suite>> = {
       await runFootprint({ robonet: 'dist/robonet-linux-x64', arm64: 'dist/robonet-linux-arm64', node: process.execPath, starts: 15, idleSeconds, say }),
       footprintTable,
     ),
+  memory: async (options) => (await import('./memory/run.ts')).run(options),
   storage: ({ say }) => tabulate(runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say }), storageTable),
-  work: async ({ nodes, rounds, say }) => {
+  work: async ({ nodes = 50, rounds, say }) => {
     const [rows, dispatch] = [runWork(), await runDispatch({ hosts: 5, rounds, say })];
     const scatter = await runScatter({ nodes, rounds, say });
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
+  'fan-out': runFanOut,
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
   'sentinel-throughput': async (options) => (await import('./sentinel/run.ts')).runThroughput(options),
   'sentinel-undo': async (options) => (await import('./sentinel/run.ts')).runUndo(options),
@@ -64,8 +64,10 @@ export const suites: Readonly<Record<string, Suite>> = {
   'task-cpu': ({ rounds }) => runTaskCpu(rounds),
   membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),
   joins: async ({ joiners, say }) => tabulate(await runJoins(joiners, say), (rows) => rows.map(joinLine).join('\n')),
-  decisions: async ({ rounds, say }) =>
-    tabulate(await runDecisions({ rounds, inFlight: [1, 64, 256], measureMs: 3_000, say }), (rows) => decisionTable(rows) + measureFloor()),
+  kv: async (options) => (await import('./decisions/run.ts')).runWrites(options),
+  decisions: async (options) => (await import('./decisions/run.ts')).runFailover(options),
+  'idle-app': async (options) => (await import('./idle-app/run.ts')).run(options),
+  soak: async (options) => (await import('./soak/run.ts')).run(options),
 };
 
 function tabulate<Rows>(rows: Rows, render: (rows: Rows) => string): SuiteResult {

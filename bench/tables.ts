@@ -3,7 +3,6 @@
  */
 import { renderTable } from '#core/terminal/table.ts';
 import type { ColonizeRow } from './colonize/run.ts';
-import type { DecisionRow } from './decisions/run.ts';
 import type { FootprintRow } from './footprint/run.ts';
 import type { Spread } from './membership/cluster.ts';
 import type { MembershipRow } from './membership/run.ts';
@@ -70,29 +69,6 @@ export function wireTable(rows: readonly WireRow[]): string {
       ),
     ],
     cells,
-  );
-}
-
-/** The loads in a row each; what is measured once per system stands in its first one. */
-export function decisionTable(rows: readonly DecisionRow[]): string {
-  const etcd = rows.find(({ system }) => system === 'etcd');
-  return text(
-    'Decisions of three voters, fsync on (medians)',
-    ['in flight', 'system', 'per second', 'CPU µs each', '× etcd', 'leader killed, ms', 'frozen, ms', 'idle CPU %'].map((heading) =>
-      heading === 'system' ? { heading } : { heading, align: RIGHT },
-    ),
-    rows.flatMap(({ system, loads, failoverMs, frozenMs, idleCpuPercent }) =>
-      loads.map(({ inFlight, perSecond, cpuUsEach }, at) => [
-        String(inFlight),
-        system,
-        String(Math.round(perSecond)),
-        String(Math.round(cpuUsEach)),
-        (perSecond / (etcd?.loads[at]?.perSecond ?? Number.NaN)).toFixed(2),
-        at === 0 ? String(Math.round(failoverMs)) : '',
-        at === 0 ? String(Math.round(frozenMs)) : '',
-        at === 0 ? idleCpuPercent.toFixed(1) : '',
-      ]),
-    ),
   );
 }
 

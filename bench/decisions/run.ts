@@ -1,89 +1,57 @@
-/**
- * Decisions of three voters beside etcd, fsync on, on one disk: how many a second, what each costs the processors, and how long
- * nobody decides after the leader was killed, with equal times of election.
- */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { processorMs } from '#bench/processor-time.ts';
+/** Three voters beside etcd, with fsync on one disk and a client in another process. Both suites need etcd. */
+import { measuredInLab } from '#bench/in-lab.ts';
 import { median } from '#bench/statistics.ts';
-import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
-import type { Deciders } from './deciders.ts';
-import { startEtcd } from './etcd.ts';
-import { startRobonet } from './robonet.ts';
+import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import { measureFloor } from './floor.ts';
 
-/** One system; medians over the rounds. */
-export interface DecisionRow {
-  readonly system: 'robonet' | 'etcd';
-  readonly loads: readonly { readonly inFlight: number; readonly perSecond: number; readonly cpuUsEach: number }[];
-  /** From the death of the leader to the next decision. */
-  readonly failoverMs: number;
-  /** The same where it is frozen, and its connections stay. */
+export type System = 'etcd' | 'robonet';
+
+export interface WriteSample {
+  readonly system: System;
+  readonly inFlight: number;
+  readonly perSecond: number;
+  /** Of the three voters, without the client. */
+  readonly cpuUsEach: number;
+}
+
+export interface FailoverSample {
+  readonly system: System;
+  /** From the loss of the leader to the next write. A frozen leader's connections stay open. */
+  readonly killedMs: number;
   readonly frozenMs: number;
-  /** Of one idle voter. */
+  /** Of one voter. */
   readonly idleCpuPercent: number;
 }
 
-export interface DecisionOptions {
-  readonly rounds: number;
-  readonly inFlight: readonly number[];
-  readonly measureMs: number;
-  readonly say: (line: string) => void;
+export async function runWrites({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
+  const samples = (await measuredInLab('bench/decisions/inside.ts', 'writes', String(brief ? 1 : rounds))) as readonly WriteSample[];
+  const lines = Array.from(
+    Map.groupBy(samples, ({ inFlight }) => inFlight),
+    ([inFlight, group]) => {
+      const ratio = medianOf(group, 'robonet', 'perSecond') / medianOf(group, 'etcd', 'perSecond');
+      return `Writes a second, ${String(inFlight)} in flight: ${both(group, 'perSecond')}, ratio ${ratio.toFixed(2)}; CPU µs each: ${both(group, 'cpuUsEach')}`;
+    },
+  );
+  return { figures: samples, table: [...lines, measureFloor()].join('\n') };
 }
 
-/** Servers run for months: their code is compiled, their caches are filled. */
-const WARM_MS = 8_000;
-const IDLE_MS = 5_000;
-/** For a leader that was frozen to become a follower. */
-const THAW_MS = 2_000;
-
-/** Needs etcd; state lies in dist/, which is no memory disk. */
-export async function runDecisions({ rounds, inFlight, measureMs, say }: DecisionOptions): Promise<readonly DecisionRow[]> {
-  const results: Record<DecisionRow['system'], DecisionRow[]> = { robonet: [], etcd: [] };
-  for (let round = 1; round <= rounds; round += 1)
-    for (const system of ['etcd', 'robonet'] as const) {
-      const folder = mkdtempSync(join('dist', `bench-${system}-`));
-      const voters = system === 'etcd' ? await startEtcd(folder, TIMING_PROFILES.adaptive.electionMsMin) : await startRobonet(folder);
-      try {
-        const row = await measure(system, voters, inFlight, measureMs);
-        results[system].push(row);
-        say(`decisions, round ${String(round)}: ${JSON.stringify(row)}`);
-      } finally {
-        await voters.stop();
-        rmSync(folder, { recursive: true, force: true });
-      }
-    }
-  return Object.values(results).map(middle);
+/** Both systems have the same election timeouts. */
+export async function runFailover({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
+  const samples = (await measuredInLab('bench/decisions/inside.ts', 'failover', String(brief ? 1 : rounds))) as readonly FailoverSample[];
+  const lines = [
+    `Leader killed, ms until the next write: ${both(samples, 'killedMs')}`,
+    `Leader frozen, ms until the next write: ${both(samples, 'frozenMs')}`,
+    `An idle voter, % of a core: ${both(samples, 'idleCpuPercent', 1)}`,
+  ];
+  return { figures: samples, table: lines.join('\n') };
 }
 
-async function measure(system: DecisionRow['system'], voters: Deciders, inFlight: readonly number[], ms: number): Promise<DecisionRow> {
-  for (const count of [64, 1]) await voters.load(count, WARM_MS);
-  const loads = [];
-  for (const count of inFlight) {
-    const before = processorMs(voters.pids);
-    const perSecond = await voters.load(count, ms);
-    loads.push({ inFlight: count, perSecond, cpuUsEach: ((processorMs(voters.pids) - before) * 1_000) / ((perSecond * ms) / 1_000) });
-  }
-  const before = processorMs(voters.pids);
-  await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
-  const idleCpuPercent = ((processorMs(voters.pids) - before) / IDLE_MS / voters.pids.length) * 100;
-  const frozenMs = await voters.loseLeader('SIGSTOP');
-  await new Promise((resolve) => setTimeout(resolve, THAW_MS));
-  return { system, loads, idleCpuPercent, frozenMs, failoverMs: await voters.loseLeader('SIGKILL') };
+type Samples<Field extends string> = readonly (Readonly<Record<Field, number>> & { readonly system: System })[];
+
+function medianOf<Field extends string>(samples: Samples<NoInfer<Field>>, system: System, field: Field): number {
+  return median(samples.filter((sample) => sample.system === system).map((sample): number => sample[field]));
 }
 
-function middle(rows: readonly DecisionRow[]): DecisionRow {
-  const [first] = rows;
-  if (first === undefined) throw new Error('nothing was measured');
-  const loads = first.loads.map(({ inFlight }, at) => ({
-    inFlight,
-    perSecond: median(rows.map((row) => row.loads[at]?.perSecond ?? Number.NaN)),
-    cpuUsEach: median(rows.map((row) => row.loads[at]?.cpuUsEach ?? Number.NaN)),
-  }));
-  return {
-    ...first,
-    loads,
-    frozenMs: median(rows.map((row) => row.frozenMs)),
-    failoverMs: median(rows.map((row) => row.failoverMs)),
-    idleCpuPercent: median(rows.map((row) => row.idleCpuPercent)),
-  };
+function both<Field extends string>(samples: Samples<NoInfer<Field>>, field: Field, digits = 0): string {
+  return `roboNet ${medianOf(samples, 'robonet', field).toFixed(digits)}, etcd ${medianOf(samples, 'etcd', field).toFixed(digits)}`;
 }

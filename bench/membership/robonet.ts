@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type AgentClient, createClient } from '#agent/api/client.ts';
+import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
 import { type RunningCommand, startCommand } from '#test/lan/lab/command.ts';
 import type { Cluster } from './cluster.ts';
 import type { Port } from './lan.ts';
@@ -31,13 +32,14 @@ export function robonetCluster(folder: string): Cluster & { clientOf(port: Port)
     return agent;
   };
   const executable = resolve('dist/robonet-linux-x64');
+  const environment = Object.entries(MALLOC_ENVIRONMENT).map(([name, value]) => `${name}=${value}`);
   let first: Port | null = null;
 
   const launch = async (port: Port): Promise<Agent> => {
     const place = join(folder, port.name);
     mkdirSync(place, { recursive: true });
     const words = ['agent', '--state-dir', place, '--run-dir', place, '--name', port.name, '--log-level', 'error'];
-    const process = startCommand([...port.inside, executable, ...words], { timeoutMs: RUN_MS_MAX });
+    const process = startCommand([...port.inside, 'env', ...environment, executable, ...words], { timeoutMs: RUN_MS_MAX });
     const agent: Agent = { process, client: createClient(join(place, 'agent.sock')), aid: '', following: new AbortController(), seen: [] };
     agents.set(port.name, agent);
     const since = Date.now();

@@ -1,9 +1,11 @@
 /** Inside the lab: `inside.ts SECONDS`. Two idle meshes of five, with collection on and off, beside node_exporter. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LOG_LIMITS } from '#agent/features/logs/limits.ts';
 import { METRICS_LIMITS } from '#agent/features/metrics/limits.ts';
+import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
+import { processorMs } from '#bench/processor-time.ts';
 import { measureHistoryWrites } from '#test/kit/history-writes.ts';
 import { Ext4Disk } from '#test/lan/lab/host/ext4-disk.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
@@ -15,8 +17,7 @@ const STATE = '/var/lib/robonet';
 const DISK_BYTES = 256 * 1024 * 1024;
 const seconds = Number(process.argv[2]);
 
-// As after a boot: a file that was just written is cached in large pieces, which count as resident whole.
-execFileSync('dd', [`of=${robonetProgram()}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'], { stdio: 'ignore' });
+dropFromPageCache(robonetProgram());
 const lab = await Lab.up();
 try {
   const [on, off] = await Promise.all([startMesh('on'), startMesh('off')]);
@@ -36,7 +37,7 @@ try {
 
   const groups = { on: await pidsOf(on), off: await pidsOf(off), exporter: [exporter.child.pid ?? 0] };
   const read = (): { cpuMs: Record<string, number>; bytes: number; at: number } => ({
-    cpuMs: Object.fromEntries(Object.entries(groups).map(([name, pids]) => [name, mean(pids.map(cpuMs))])),
+    cpuMs: Object.fromEntries(Object.entries(groups).map(([name, pids]) => [name, processorMs(pids) / pids.length])),
     bytes: deviceBytes(on[0]?.path(STATE) ?? ''),
     at: performance.now(),
   });
@@ -48,8 +49,8 @@ try {
     name,
     {
       cpuMsPerMinute: ((after.cpuMs[name] ?? 0) - (before.cpuMs[name] ?? 0)) / minutes,
-      residentBytes: mean(pids.map((pid) => memoryBytes(pid, 'VmRSS'))),
-      anonymousBytes: mean(pids.map((pid) => memoryBytes(pid, 'RssAnon'))),
+      residentBytes: mean(pids.map((pid) => 1e6 * memoryOf(pid).residentMb)),
+      anonymousBytes: mean(pids.map((pid) => 1e6 * memoryOf(pid).anonymousMb)),
     },
   ]);
   exporter.child.kill();
@@ -87,16 +88,6 @@ async function startMesh(name: 'on' | 'off'): Promise<readonly Host[]> {
 
 function pidsOf(hosts: readonly Host[]): Promise<readonly number[]> {
   return Promise.all(hosts.map(async (host) => (await agentPid(host)) ?? 0));
-}
-
-/** From the scheduler's nanosecond counts of all threads. */
-function cpuMs(pid: number): number {
-  const threads = readdirSync(`/proc/${String(pid)}/task`);
-  return threads.reduce((sum, thread) => sum + Number.parseInt(readFileSync(`/proc/${String(pid)}/task/${thread}/schedstat`, 'utf8'), 10) / 1e6, 0);
-}
-
-function memoryBytes(pid: number, field: string): number {
-  return 1_024 * Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${String(pid)}/status`, 'utf8'))?.[1]);
 }
 
 /** Bytes written to the block device under a folder, the file system's journal included. */

@@ -3,6 +3,8 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { addAddress } from '#bench/loopback-mesh.ts';
+import { MALLOC_ENVIRONMENT } from '#provisioner/plan/unit.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { BUCKET, REGION, type S3Access, send } from './client.ts';
 
@@ -19,9 +21,13 @@ const retry = async <Value>(what: string, attempt: () => Promise<Value> | Value)
 export async function startRobonet(program: string, folder: string, firstPort: number): Promise<Cluster> {
   const on = (node: number, words: readonly string[], input?: string): string =>
     output(program, ['--socket', join(folder, `${node}/agent.sock`), ...words], input);
+  await addAddress();
   const processes = NODES.map((node) => {
     const places = ['--state-dir', join(folder, `${node}/state`), '--run-dir', join(folder, `${node}`)];
-    return spawn(program, ['agent', ...places, '--name', `n${node}`, '--port', String(firstPort + node)], { stdio: 'ignore' });
+    return spawn(program, ['agent', ...places, '--name', `n${node}`, '--port', String(firstPort + node)], {
+      stdio: 'ignore',
+      env: { ...process.env, ...MALLOC_ENVIRONMENT },
+    });
   });
   await retry('the first agent', () => on(0, ['init', 'bench', '--no-start']));
   for (const node of NODES.slice(1))

@@ -1,9 +1,10 @@
 /** Runs jobs while workers, the coordinator and the log's leader are killed, and compares every result that a client ever saw. */
 import type { JobView } from '#agent/features/pools/contract.ts';
+import { NODES } from '#bench/loopback-mesh.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import type { KillFigures } from './figures.ts';
-import { type Mesh, NODES } from './mesh.ts';
+import type { Mesh } from './mesh.ts';
 
 const POOL = 'kills';
 const [CONCURRENCY, DELAY_MS] = [8, 20];

@@ -1,5 +1,6 @@
 /** The Compose app of the mishap suite: a container with a name that appends records to a replicated volume. */
 import { expect } from 'vitest';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import { tinyImage } from '../stage/container-image.ts';
@@ -27,7 +28,7 @@ async function request(host: Host, query: string): Promise<string> {
   if (host.name !== 'laptop') return sh(host, `curl -sS --fail-with-body -m 20 'http://notes.local${path}'`);
   // The laptop has no mDNS resolver, so it asks a Pi's proxy for the name.
   const { nodes } = JSON.parse(await robonet(host, 'nodes --json'));
-  const address = nodes.find(({ self, liveness }) => !self && liveness === 'up')?.address?.replace(/:\d+$/, '');
+  const address = nodes.find(({ self, liveness }: NodeView) => !self && liveness === 'up')?.address?.replace(/:\d+$/, '');
   return sh(host, `timeout 20 busybox wget -qO- --header 'Host: notes.local' 'http://${address}${path}'`);
 }
 
@@ -47,7 +48,7 @@ export const APP_USE: FeatureUse = {
     await waitFor('the standbys have the record', { withinMs: COPIED_WITHIN_MS, everyMs: 500 }, async () => {
       const waitedMs = performance.now() - writtenAt;
       const [{ copies }] = JSON.parse(await robonet(host, 'volume show notes --json')).volumes;
-      return copies.length === 2 && copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
+      return copies.length === 2 && copies.every(({ ageMs }: { ageMs: number | null }) => (ageMs ?? Infinity) < waitedMs);
     });
   },
   read: async (host, tags) => expect((await request(host, '')).split('\n')).toEqual(expect.arrayContaining([...tags])),

@@ -16,7 +16,7 @@ const SERVERS_RUN_FOR_MS = 24 * 3_600_000;
 const FLOATING_ADDRESS = '10.77.0.250';
 
 const onLaptop =
-  (script: string): FeatureUse['setUp'] =>
+  (script: string): NonNullable<FeatureUse['setUp']> =>
   ({ laptop }) =>
     sh(laptop, script);
 /** Above the size up to which objects live in the index. */

@@ -1,5 +1,6 @@
 /** The mesh of the mishap suite: three Pis with systemd and an ext4 card each, and the owner's laptop. `attic` keeps its store on a USB disk. */
 import { mkdir, writeFile } from 'node:fs/promises';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 import { type CommandResult, describeResult } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
@@ -74,7 +75,7 @@ export async function formMesh(lab: Lab): Promise<Mesh> {
   await waitForMembers(laptop, ['laptop', ...PIS]);
   for (const name of PIS) for (const command of ['node verify', 'voters add']) await robonet(laptop, `${command} ${name}`);
   await waitFor('the Pis vote', { withinMs: 120_000, everyMs: 1_000 }, async () =>
-    JSON.parse(await robonet(laptop, 'nodes --json')).nodes.every(({ name, voter }) => voter || name === 'laptop'),
+    JSON.parse(await robonet(laptop, 'nodes --json')).nodes.every(({ name, voter }: NodeView) => voter || name === 'laptop'),
   );
   await sh(laptop, 'robonet voters remove laptop');
   return { lab, laptop, pis };

@@ -1,0 +1,67 @@
+/** `inside.ts writes|failover ROUNDS`, in a network namespace. Both systems keep their state in dist/, which is on the disk. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { processorMs } from '#bench/processor-time.ts';
+import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
+import type { Deciders } from './deciders.ts';
+import { startEtcd } from './etcd.ts';
+import { startRobonet } from './robonet.ts';
+import type { FailoverSample, System, WriteSample } from './run.ts';
+
+const IN_FLIGHT = [64, 1];
+/** Long enough for an agent to change its engine's settings, and to compile the write path. */
+const WARM_MS = 8_000;
+const MEASURE_MS = 2_000;
+const IDLE_MS = 5_000;
+/** For a leader that was frozen to become a follower. */
+const THAW_MS = 2_000;
+
+const [part, rounds = '1'] = process.argv.slice(2);
+process.stdout.write(`${JSON.stringify(await (part === 'writes' ? withBoth(writes) : failovers()))}\n`);
+
+async function withBoth<Result>(measure: (systems: ReadonlyMap<System, Deciders>) => Promise<Result>): Promise<Result> {
+  const folder = mkdtempSync(resolve('dist/bench-decisions-'));
+  const systems = new Map<System, Deciders>();
+  try {
+    systems.set('robonet', await startRobonet(mkdtempSync(`${folder}/robonet-`)));
+    systems.set('etcd', await startEtcd(mkdtempSync(`${folder}/etcd-`), TIMING_PROFILES.adaptive.electionMsMin));
+    return await measure(systems);
+  } finally {
+    await Promise.all([...systems.values()].map((voters) => voters.stop()));
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** The systems take turns. */
+async function writes(systems: ReadonlyMap<System, Deciders>): Promise<readonly WriteSample[]> {
+  const samples: WriteSample[] = [];
+  for (const voters of systems.values()) await voters.load(64, WARM_MS);
+  for (let round = 0; round < Number(rounds); round += 1)
+    for (const inFlight of IN_FLIGHT)
+      for (const [system, voters] of systems) {
+        const before = processorMs(voters.pids);
+        const perSecond = await voters.load(inFlight, MEASURE_MS);
+        samples.push({ system, inFlight, perSecond, cpuUsEach: (1e6 * (processorMs(voters.pids) - before)) / (perSecond * MEASURE_MS) });
+      }
+  return samples;
+}
+
+async function failovers(): Promise<readonly FailoverSample[]> {
+  const samples: FailoverSample[] = [];
+  for (let round = 0; round < Number(rounds); round += 1)
+    await withBoth(async (systems) => {
+      for (const [system, voters] of systems) samples.push({ system, ...(await failover(voters)) });
+    });
+  return samples;
+}
+
+async function failover(voters: Deciders): Promise<Omit<FailoverSample, 'system'>> {
+  await voters.load(1, MEASURE_MS);
+  const before = processorMs(voters.pids);
+  await sleep(IDLE_MS);
+  const idleCpuPercent = (100 * (processorMs(voters.pids) - before)) / IDLE_MS / voters.pids.length;
+  const frozenMs = await voters.loseLeader('SIGSTOP');
+  await sleep(THAW_MS);
+  return { idleCpuPercent, frozenMs, killedMs: await voters.loseLeader('SIGKILL') };
+}

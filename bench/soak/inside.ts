@@ -1,0 +1,54 @@
+/** `inside.ts MINUTES`, in the lab: the mesh of the mishap suite without mishaps. Its nodes take turns to use every feature. */
+import { readdirSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { Lab } from '#test/lan/lab/lab.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { FEATURE_USES } from '#test/lan/mishaps/features.ts';
+import { attempt, formMesh, mishapHosts, robonet, STATE, USB_DISK } from '#test/lan/mishaps/mesh.ts';
+import { agentPid } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
+import type { Sample, Soak } from './run.ts';
+
+const ROUND_MS = 15_000;
+/** These features overwrite a few names, so that the user's own data does not grow. */
+const OVERWRITING = new Set(['kv', 'store', 's3']);
+const NAMES = 7;
+const durationMs = Number(process.argv[2]) * 60_000;
+
+async function sampleOf(host: Host): Promise<Sample> {
+  const pid = (await agentPid(host)) ?? 0;
+  // `du` fails if a file is deleted meanwhile, and still prints the total.
+  const { stdout } = await attempt(host, `du -sck ${STATE} ${USB_DISK}/robonet 2>/dev/null | tail -1`);
+  const stateMb = (Number.parseInt(stdout, 10) * 1_024) / 1e6;
+  return { node: host.name, pid, residentMb: memoryOf(pid).residentMb, openFiles: readdirSync(`/proc/${String(pid)}/fd`).length, stateMb };
+}
+
+dropFromPageCache(robonetProgram());
+const lab = await Lab.up();
+try {
+  await lab.addHosts(mishapHosts());
+  const mesh = await formMesh(lab);
+  for (const { setUp } of FEATURE_USES) await setUp?.(mesh);
+  // By default old versions are kept for longer than the soak lasts.
+  await robonet(mesh.laptop, 'config set objects.keep 10m --yes');
+  for (const { name, use } of FEATURE_USES)
+    await waitFor(`${name} works`, { withinMs: 120_000, everyMs: 2_000 }, () => use(mesh.laptop, 'first').then(() => true));
+  const [samples, failures]: [Sample[], string[]] = [[], []];
+  const endAt = performance.now() + durationMs;
+  let rounds = 0;
+  for (; performance.now() < endAt; rounds += 1) {
+    const host = lab.hosts[rounds % lab.hosts.length] ?? mesh.laptop;
+    const uses = FEATURE_USES.map(({ name, use }) =>
+      use(host, `t${String(OVERWRITING.has(name) ? rounds % NAMES : rounds)}x`).catch((error: unknown) => failures.push(`${name}: ${messageOf(error)}`)),
+    );
+    await Promise.all([...uses, sleep(ROUND_MS)]);
+    samples.push(...(await Promise.all(lab.hosts.map(sampleOf))));
+    process.stderr.write(`soak: ${String(rounds + 1)} rounds, ${String(failures.length)} failed uses\n`);
+  }
+  process.stdout.write(`${JSON.stringify({ uses: rounds * FEATURE_USES.length, failures, samples } satisfies Soak)}\n`);
+} finally {
+  await lab.down();
+}

@@ -1,0 +1,46 @@
+/** Whether memory, open files and state size level off while every feature is in steady use. */
+import { measuredInLab } from '#bench/in-lab.ts';
+import { median } from '#bench/statistics.ts';
+import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import { renderTable } from '#core/terminal/table.ts';
+
+export interface Sample {
+  readonly node: string;
+  readonly pid: number;
+  readonly residentMb: number;
+  readonly openFiles: number;
+  readonly stateMb: number;
+}
+
+export interface Soak {
+  readonly uses: number;
+  readonly failures: readonly string[];
+  /** One for each node and round, oldest first. */
+  readonly samples: readonly Sample[];
+}
+
+const MEASURES = { residentMb: 'resident MB', openFiles: 'open files', stateMb: 'state MB' } as const;
+/** A measure is level if its median in the last quarter exceeds that of the third by no more than this share. */
+const GROWTH_MAX = 0.05;
+const FAILURES_SHOWN = 5;
+
+export async function run({ brief, minutes = brief ? 1 : 120 }: SuiteOptions): Promise<SuiteResult> {
+  const soak = (await measuredInLab('bench/soak/inside.ts', String(minutes))) as Soak;
+  const rows = [...Map.groupBy(soak.samples, ({ node }) => node)].flatMap(([node, samples]) =>
+    (Object.keys(MEASURES) as (keyof typeof MEASURES)[]).map((measure) => {
+      const quarters = [0, 1, 2, 3].map((quarter) =>
+        median(samples.filter((_, index) => Math.floor((4 * index) / samples.length) === quarter).map((sample) => sample[measure])),
+      );
+      return [node, MEASURES[measure], ...quarters.map((value) => value.toFixed(1)), verdictOf(samples, quarters)];
+    }),
+  );
+  const columns = ['node', 'median by quarter', '1', '2', '3', '4', 'verdict'].map((heading) => ({ heading }));
+  const title = `Soak of ${String(minutes)} minutes: ${String(soak.failures.length)} of ${String(soak.uses)} uses failed`;
+  return { figures: soak, table: [title, ...soak.failures.slice(0, FAILURES_SHOWN), ...renderTable(columns, rows)].join('\n') };
+}
+
+function verdictOf(samples: readonly Sample[], [, , third = Number.NaN, last = Number.NaN]: readonly number[]): string {
+  if (new Set(samples.map(({ pid }) => pid)).size > 1) return 'the agent restarted';
+  if (Number.isNaN(third + last)) return 'too few samples';
+  return last <= third * (1 + GROWTH_MAX) ? 'level' : 'growing';
+}
