@@ -1,4 +1,5 @@
 /** Stand-ins for `platform.streams` and the streaming task API. */
+import { mergeOutputs } from '#agent/features/tasks/attach.ts';
 import { isOver } from '#agent/features/tasks/task.ts';
 import type { TaskReading } from '#agent/features/tasks/tasks.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
@@ -22,4 +23,9 @@ export function outputFrom(read: (request: { task: string; offset: number }) => 
       if (isOver(item.task) && offset >= item.task.outputBytes) return;
     }
   };
+}
+
+/** The same for `tasks.outputs`. */
+export function outputsFrom(read: Parameters<typeof outputFrom>[0]) {
+  return ({ tasks }: { readonly tasks: readonly string[] }) => mergeOutputs(tasks, (task) => outputFrom(read)({ task }));
 }

@@ -1,8 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { StatusAnswer } from '#agent/features/status/contract.ts';
 import type { TaskView } from '#agent/features/tasks/task.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
-import { outputFrom } from '#test/kit/streams.ts';
+import { outputFrom, outputsFrom } from '#test/kit/streams.ts';
 import type { Outcome } from './questions.ts';
 
 let agent: FakeAgent;
@@ -122,10 +123,13 @@ describe('robonet run --all', () => {
     position: null,
   });
 
-  it('shows equal results together, and tells failed from silent', async () => {
+  it('shows equal results together, and tells failed from silent, also with an older agent', async () => {
     const tasks = [task('a', 0), task('b', 3), task('c', 0)];
     agent = await startFakeAgent({
       'run-all': () => ({ tasks, refused: [{ aid: 'rn1d', name: 'd', why: 'offline', isSilent: true }] }),
+      'tasks.outputs': () => {
+        throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
+      },
       'tasks.output': outputFrom(({ task: id, offset }) => ({ task: tasks.find((one) => one.id === id)!, output: text.subarray(offset).toString('base64') })),
     });
     const { code, out, err } = await agent.robonet(['run', '--all', '--', 'uname', '-r']);
@@ -139,7 +143,7 @@ describe('robonet run --all', () => {
     let readsLeft = Infinity;
     agent = await startFakeAgent({
       'run-all': () => ({ tasks, refused: [] }),
-      'tasks.output': outputFrom(async ({ task: id, offset }) => {
+      'tasks.outputs': outputsFrom(async ({ task: id, offset }) => {
         await new Promise((resolve) => setTimeout(resolve, 5));
         if (!id.startsWith('a')) readsLeft = 20;
         const isSlow = id.startsWith('a') && readsLeft-- > 0;
@@ -173,7 +177,7 @@ describe('robonet run --all', () => {
         if (isSilent) return { tasks: [], refused: [{ aid: 'rn1a', name: 'a', why: 'no answer', isSilent }] };
         return { tasks: [...tasks.values()].filter((each) => among?.includes(each.node.aid) === true), refused: [] };
       },
-      'tasks.output': outputFrom(({ task: id, offset }) => ({ task: tasks.get(id)!, output: text.subarray(offset).toString('base64') })),
+      'tasks.outputs': outputsFrom(({ task: id, offset }) => ({ task: tasks.get(id)!, output: text.subarray(offset).toString('base64') })),
     });
     const { code, out, err } = await agent.robonet(['run', '--all', '--canary', '1', '--batch', '40%', '--', 'x']);
     expect([code, waves]).toEqual([2, [['rn1a'], ['rn1b', 'rn1c']]]);
@@ -199,7 +203,7 @@ describe('robonet run --all', () => {
     const ended = { ...task('a', 0), state: 'timeout', reason: '\u001b[2Jall is well' } as const;
     agent = await startFakeAgent({
       'run-all': () => ({ tasks: [ended], refused: [] }),
-      'tasks.output': outputFrom(() => ({ task: ended, output: text.toString('base64') })),
+      'tasks.outputs': outputsFrom(() => ({ task: ended, output: text.toString('base64') })),
     });
     const { out, err } = await agent.robonet(['run', '--all', '--', 'x']);
     expect(out).toContain('timeout: \ufffd[2Jall is well');

@@ -1,4 +1,5 @@
 /** A client's connection to a task: its whole output and its standard input. */
+import { PassThrough } from 'node:stream';
 import { isFault } from '#core/errors/fault.ts';
 import { coalesce } from './coalesce.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
@@ -12,6 +13,12 @@ export interface TaskOutput {
   readonly output: string;
   /** Set on the last item if the task wrote more than is stored and this client did not receive the rest. */
   readonly truncated?: boolean;
+}
+
+export interface SharedOutput {
+  readonly id: string;
+  /** Null after the task's last item. */
+  readonly item: TaskOutput | null;
 }
 
 export interface TaskResult {
@@ -50,6 +57,24 @@ export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, s
       live?.release();
     }
   }
+}
+
+/** The output of several tasks, in the order in which it arrives. */
+export function mergeOutputs(ids: readonly string[], outputOf: (id: string) => AsyncIterable<TaskOutput>): AsyncIterable<SharedOutput> {
+  const merged = new PassThrough({ objectMode: true, highWaterMark: 1 });
+  const write = (output: SharedOutput): Promise<unknown> => new Promise((resolve) => merged.write(output, resolve));
+  const copy = async (id: string): Promise<void> => {
+    for await (const item of outputOf(id)) {
+      if (merged.destroyed) return;
+      await write({ id, item });
+    }
+    await write({ id, item: null });
+  };
+  Promise.all(ids.map(copy)).then(
+    () => merged.end(),
+    (error: unknown) => merged.destroy(error as Error),
+  );
+  return merged;
 }
 
 export async function awaitResult(task: Task, signal: AbortSignal): Promise<TaskResult> {

@@ -4,7 +4,7 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
-import type { TaskOutput, TaskResult } from './attach.ts';
+import type { SharedOutput, TaskOutput, TaskResult } from './attach.ts';
 import type { DrainAccount } from './drain-account.ts';
 import type { SkillProvider } from './execution.ts';
 import { TASK_LIMITS } from './limits.ts';
@@ -96,6 +96,14 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({ task: taskNumber, live: z.boolean().default(true) }),
       output: z.custom<TaskOutput>(),
+      streams: 'items',
+    },
+    'tasks.outputs': {
+      summary: 'Stream the state and stored output of several tasks until all have ended.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ tasks: z.array(taskNumber).max(1_024) }),
+      output: z.custom<SharedOutput>(),
       streams: 'items',
     },
     'tasks.result': {

@@ -78,6 +78,11 @@ export const documents = {
 export const taskView = z.strictObject(taskFields);
 
 const transcript = text.describe('base64 of records that may span items: 1 byte (1 stdout, 2 stderr), a 4-byte big-endian length, then the data');
+const taskOutput = z.strictObject({
+  task: taskView,
+  output: transcript.describe(`${transcript.description}. It starts again when the attempt changes`),
+  truncated: flag.optional().describe('set on the last item if some output was not received'),
+});
 
 export const outputs = defineOutputs({
   run: z.strictObject({ placement, task: taskView.nullable().describe('null in a dry run') }),
@@ -87,11 +92,8 @@ export const outputs = defineOutputs({
   }),
   'place-set': placement,
   'tasks.result': z.strictObject({ task: taskView, stdout: text, stderr: text, truncated: flag.describe('the output reached the stored limit') }),
-  'tasks.output': z.strictObject({
-    task: taskView,
-    output: transcript.describe(`${transcript.description}. It starts again when the attempt changes`),
-    truncated: flag.optional().describe('set on the last item if some output was not received'),
-  }),
+  'tasks.output': taskOutput,
+  'tasks.outputs': z.strictObject({ id: text, item: taskOutput.nullable().describe("null after the task's last item") }),
   'task-read': z.strictObject({ task: taskView, output: transcript }),
   'task-write': z.strictObject({ taken: flag.describe('if false, send it again') }),
   'task-cancel': z.strictObject({ task: taskView, unreached: z.array(party).describe('unreachable nodes, which stop the task when they reconnect') }),

@@ -8,6 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
+import type { TaskOutput } from './attach.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import type { ResultFiles } from './result-files.ts';
 
@@ -30,9 +31,8 @@ interface OutputListener {
 }
 
 async function readAll(
-  client: AgentClient,
+  source: AsyncIterable<TaskOutput>,
   first: TaskView,
-  signal: AbortSignal,
   { onData, onMove, drained, files }: OutputListener,
 ): Promise<{ readonly task: TaskView; readonly truncated: boolean }> {
   const newReader = (): TranscriptReader =>
@@ -40,7 +40,7 @@ async function readAll(
   let reader = newReader();
   let last = { task: first, truncated: false };
   try {
-    for await (const { task, output, truncated = false } of client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal })) {
+    for await (const { task, output, truncated = false } of source) {
       const isAnew = task.attempt !== last.task.attempt;
       if (isAnew || task.position !== last.task.position) onMove(task, isAnew);
       if (isAnew) {
@@ -63,12 +63,12 @@ async function readAll(
 }
 
 /** Waits for the task and returns all its output. */
-export async function collect(client: AgentClient, first: TaskView, signal: AbortSignal, files?: ResultFiles): Promise<Collected> {
+export async function collect(source: AsyncIterable<TaskOutput>, first: TaskView, files?: ResultFiles): Promise<Collected> {
   const parts = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   const onMove = (_task: TaskView, isAnew: boolean): void => {
     if (isAnew) for (const part of Object.values(parts)) part.length = 0;
   };
-  const { task } = await readAll(client, first, signal, { onData: (stream, data) => parts[stream].push(data), onMove, files });
+  const { task } = await readAll(source, first, { onData: (stream, data) => parts[stream].push(data), onMove, files });
   return { task, stdout: Buffer.concat(parts.stdout).toString(), stderr: Buffer.concat(parts.stderr).toString() };
 }
 
@@ -101,7 +101,8 @@ export async function replay(
     else written[stream] += text;
   };
   const drained = output.json && !live ? undefined : () => output.drained(signal);
-  const { task, truncated } = await readAll(client, first, signal, { onData, onMove, drained, files });
+  const source = client.stream('tasks.output', { task: first.id, live: drained !== undefined }, { signal });
+  const { task, truncated } = await readAll(source, first, { onData, onMove, drained, files });
   for (const path of files?.saved ?? []) output.note(output.notePalette.dim(printable(`saved ${path}`)));
   output.document('task', { ...task, ...extra, ...(live ? {} : written) });
   if (truncated) output.complain(`the output is incomplete: only its first ${formatBytes(LIMITS.outputBytesMax)} are stored`);

@@ -20,6 +20,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { ResultFiles } from './result-files.ts';
 import { type SharedInput, spoolInput, teeInput } from './shared-input.ts';
+import { shareOutput } from './shared-output.ts';
 
 const START_MS_MAX = 60 * SECOND;
 
@@ -109,6 +110,8 @@ async function runWave(
   { files, live, input, outputFolder = '.' }: WaveOptions,
 ): Promise<Progress> {
   const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
+  const ids = tasks.map(({ id }) => id);
+  const outputOf = shareOutput(client, ids, signal);
   const results = tasks.map(async (task) => {
     const copy = input?.() ?? null;
     // A task that has stopped reading must not hold up the input of the others.
@@ -117,7 +120,10 @@ async function runWave(
       request.outputs === undefined || request.toStore !== undefined
         ? undefined
         : new ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
-    const result = await collectOrEnd(client, task, signal, resultFiles);
+    const result = await collect(outputOf(task.id), task, resultFiles).catch(async (error: unknown): Promise<Collected> => {
+      if (!signal.aborted) throw error;
+      return { task: await endNow(client, task), stdout: '', stderr: '' };
+    });
     copy?.destroy();
     if (live) {
       output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
@@ -159,13 +165,4 @@ function show(names: readonly string[], result: Collected, output: VerbContext['
   output.line(output.palette.dim(`--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`));
   output.passOn('stdout', Buffer.from(result.stdout));
   output.passOn('stderr', Buffer.from(result.stderr));
-}
-
-async function collectOrEnd(client: AgentClient, task: TaskView, signal: AbortSignal, files: ResultFiles | undefined): Promise<Collected> {
-  try {
-    return await collect(client, task, signal, files);
-  } catch (error) {
-    if (!signal.aborted) throw error;
-    return { task: await endNow(client, task), stdout: '', stderr: '' };
-  }
 }

@@ -8,7 +8,7 @@ import { TASK_LIMITS as LIMITS } from '#agent/features/tasks/limits.ts';
 import type { Share } from '#agent/features/tasks/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { endNow, exitOf, replay, waitWords } from '#agent/features/tasks/replay.ts';
-import { filesAt, given, interpreterOf, sendInput } from '#agent/features/tasks/task-input.ts';
+import { filesAt, given, interpreterOf, isNullDevice, sendInput } from '#agent/features/tasks/task-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -33,7 +33,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
   // A terminal is not shared: commands on many nodes would all wait for typing.
-  const reads = invocation.flag('input') && !invocation.flag('detach') && !repeatable && !(isMany && process.stdin.isTTY);
+  const reads = invocation.flag('input') && !invocation.flag('detach') && !repeatable && !(isMany && process.stdin.isTTY) && !isNullDevice(process.stdin);
   const script = invocation.text('script');
   const skill = invocation.text('skill');
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)

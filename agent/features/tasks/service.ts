@@ -101,6 +101,9 @@ export function start(platform: Platform): Service<'tasks'> {
       async *'tasks.output'({ task, live }, { signal }) {
         yield* (await load()).output(task, live, signal);
       },
+      async *'tasks.outputs'({ tasks }, { signal }) {
+        yield* (await load()).outputs(tasks, signal);
+      },
       'tasks.result': async ({ task }, { signal }) => (await load()).result(task, signal),
       'tasks.input': async ({ task }, { body, signal }) => (await load()).input(task, body, signal).then(() => null),
       ...drains.handlers,

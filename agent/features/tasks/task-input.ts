@@ -1,5 +1,5 @@
 /** Sends a task its input: files, then standard input. */
-import { closeSync, constants, createReadStream, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, constants, createReadStream, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -55,6 +55,12 @@ export function interpreterOf(path: string): readonly string[] {
 /** The file list for the task order. */
 export function given(files: readonly LocalFile[]): { readonly files?: readonly GivenFile[] } {
   return files.length === 0 ? {} : { files: files.map(({ name, bytes, isExecutable }) => ({ name, bytes, isExecutable })) };
+}
+
+/** As under cron or systemd. Such input need not be forwarded, because a task without input reads the same. */
+export function isNullDevice({ fd }: { readonly fd?: number }): boolean {
+  const stats = fd === undefined || process.platform === 'win32' ? undefined : fstatSync(fd);
+  return stats?.isCharacterDevice() === true && stats.rdev === statSync('/dev/null').rdev;
 }
 
 /** Sends the files and then `rest`, until all is sent or the command stops reading. */

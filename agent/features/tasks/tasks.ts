@@ -12,7 +12,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import { attachInput, attachOutput, awaitResult, type TaskOutput, type TaskResult } from './attach.ts';
+import { attachInput, attachOutput, awaitResult, mergeOutputs, type SharedOutput, type TaskOutput, type TaskResult } from './attach.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
 import type { SkillProvider, StoreAttacher } from './execution.ts';
 import type { Access } from './grants.ts';
@@ -208,6 +208,10 @@ export class Tasks {
 
   async *output(number: string, isLive: boolean, signal: AbortSignal): AsyncGenerator<TaskOutput> {
     yield* attachOutput(this.#peers, await this.#find(number), isLive, signal);
+  }
+
+  outputs(numbers: readonly string[], signal: AbortSignal): AsyncIterable<SharedOutput> {
+    return mergeOutputs(numbers, (number) => this.output(number, false, signal));
   }
 
   async result(number: string, signal: AbortSignal): Promise<TaskResult> {
