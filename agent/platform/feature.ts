@@ -207,8 +207,8 @@ export interface Platform extends AgentEnvironment {
   use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]>;
   /** Replaces this feature's part of what the node tells other members about itself. */
   announce(part: Announcement): void;
-  /** Of this node, from all features and the platform. */
-  problems(): readonly Problem[];
+  /** Of this node, from the platform and all features. Asking all is expensive, so frequent callers name the `only` feature that they need. */
+  problems(only?: string): readonly Problem[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
   /** Those that have started on this node, or have keys in the replicated store. */

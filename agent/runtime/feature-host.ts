@@ -126,7 +126,7 @@ export class FeatureHost {
       state: this.#environment.stateRegistry.forFeature(feature.name),
       use: (name) => this.#use(name),
       announce: (part) => this.#announcer.set(feature.name, part),
-      problems: () => this.#problems(),
+      problems: (only) => this.#problems(only),
       featuresInUse: () =>
         this.#environment.features
           .filter((each) => this.#starting.has(each) || node.store.local.list(`${each.name}/`, { limit: 1 }).entries.length > 0)
@@ -190,10 +190,10 @@ export class FeatureHost {
     }
   }
 
-  #problems(): readonly Problem[] {
+  #problems(only: string | undefined): readonly Problem[] {
     const hooked = [...this.#running].flatMap(([{ name }, service]): readonly Problem[] => {
       try {
-        return service.problems?.() ?? [];
+        return (only ?? name) === name ? (service.problems?.() ?? []) : [];
       } catch (error) {
         return [
           { code: 'CHECK_FAILED', severity: 'warning', subject: name, text: `the health of ${name} is unknown: ${messageOf(error)}`, next: nextStepFor(error) },
