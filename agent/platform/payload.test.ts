@@ -1,8 +1,10 @@
 import fc from 'fast-check';
 import { Packr } from 'msgpackr/index-no-eval';
 import { expect, test } from 'vitest';
+import * as z from 'zod';
 import { pack, unpack } from './payload.ts';
 import { packPlain, unpackPlain } from './plain-payload.ts';
+import { compileCodec } from './schema-codec.ts';
 
 const library = new Packr({ useRecords: false, variableMapSize: true, skipValues: [undefined], copyBuffers: true, int64AsType: 'number' });
 const RUNS = { seed: 1, numRuns: 500 };
@@ -60,4 +62,26 @@ test('large and deep values are left to msgpackr', () => {
     expect(packPlain(value)).toBeUndefined();
     expect(unpack(pack(value))).toEqual(value);
   }
+});
+
+test("a schema's codec gives the same values as the general one, also for values of another shape", () => {
+  const item = z.object({ a: z.int(), 'b"\n': z.string().optional() });
+  const codec = compileCodec(z.object({ id: z.int(), item: item.nullable(), items: z.array(item).default([]) }));
+  const items = fc.oneof(fc.record({ 'b"\n': text, a: values, other: values }, { requiredKeys: [] }), fc.record({ a: fc.nat() }), values);
+  const shaped = fc.record(
+    { id: values, item: items, items: fc.oneof(fc.array(items, { maxLength: 3 }), values) },
+    { requiredKeys: [], noNullPrototype: true },
+  );
+  fc.assert(
+    fc.property(shaped, (value) => {
+      const expected = library.unpack(library.pack(value));
+      expect(library.unpack(pack(value, codec))).toEqual(expected);
+      for (const bytes of [pack(value), pack(value, codec)]) expect(unpack(bytes, codec)).toEqual(expected);
+    }),
+    { ...RUNS, numRuns: 200 },
+  );
+  const value = { items: [{ 'b"\n': 'x', a: 1 }, { a: 2 }], item: null };
+  const whole = packPlain(value, codec)!;
+  expect(unpackPlain(whole, codec)).toStrictEqual(value);
+  for (let length = 0; length < whole.length; length += 1) expect(unpackPlain(whole.subarray(0, length), codec)).toBeUndefined();
 });

@@ -2,7 +2,7 @@
 import { Packr } from 'msgpackr/index-no-eval';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { packPlain, unpackPlain } from './plain-payload.ts';
+import { type Codec, packPlain, unpackPlain } from './plain-payload.ts';
 
 const packr = new Packr({
   useRecords: false,
@@ -13,13 +13,13 @@ const packr = new Packr({
   int64AsType: 'number',
 });
 
-export function pack(value: unknown): Uint8Array {
-  return packPlain(value) ?? packr.pack(value);
+export function pack(value: unknown, codec?: Codec): Uint8Array {
+  return packPlain(value, codec) ?? packr.pack(value);
 }
 
-export function unpack(bytes: Uint8Array): unknown {
+export function unpack(bytes: Uint8Array, codec?: Codec): unknown {
   try {
-    return unpackPlain(bytes) ?? packr.unpack(bytes);
+    return unpackPlain(bytes, codec) ?? packr.unpack(bytes);
   } catch (error) {
     throw new Fault('RN-AGENT-008', `a message from another node is not valid MessagePack: ${messageOf(error).slice(0, 100)}`, { cause: error });
   }

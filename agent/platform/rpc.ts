@@ -12,8 +12,9 @@ import type { Authority } from './authority.ts';
 import type { Access, InputOf, OutputOf, Route, Rpc, RpcContext, RpcMethodSpec } from './contract.ts';
 import type { Members } from './members.ts';
 import { pack, unpack } from './payload.ts';
+import { ANY_VALUE, type Codec, listCodec } from './plain-payload.ts';
 import type { Principal } from './principal.ts';
-import { validate } from './validate.ts';
+import { codecOf, validate } from './validate.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];
@@ -34,6 +35,7 @@ export interface RpcClient {
 }
 
 type RpcRoute = Route<RpcMethodSpec, RpcContext>;
+type KnownRoute = RpcRoute & { readonly outcomeCodec: Codec };
 type RpcRouter = (method: string) => Promise<RpcRoute | undefined>;
 type Envelope = readonly [id: string, method: string, input: unknown, timeoutMs: number, traceId: string, proof?: unknown];
 
@@ -64,9 +66,13 @@ export class PeerRpc {
   readonly #members: Members;
   readonly #authority: Authority;
   readonly #route: RpcRouter;
-  readonly #routes = new Map<string, RpcRoute>();
+  readonly #routes = new Map<string, KnownRoute>();
   /** Calls whose handler has not finished, by caller and id. */
   readonly #serving = new Map<string, ServedCall>();
+  readonly #envelope = listCodec((index, items) => {
+    const route = index === 2 ? this.#routes.get(items[1] as string) : undefined;
+    return route === undefined ? ANY_VALUE : codecOf(route.spec.input);
+  });
   #idPrefix = '';
   #idCount = ID_COUNT_END;
 
@@ -92,13 +98,13 @@ export class PeerRpc {
   ): Promise<OutputOf<Rpc[Method]>> {
     const id = this.#nextId();
     const { timeoutMs = TIMEOUT_MS_DEFAULT, signal, traceId = id } = options;
-    const { spec } = this.#routes.get(method) ?? (await this.#find(method));
+    const { spec, outcomeCodec } = this.#routes.get(method) ?? (await this.#find(method));
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
-    const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope);
+    const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope, this.#envelope);
     // A handler on this node must not run inside its caller's stack.
     const sent = self ? Promise.resolve().then(() => this.#serve(spec.access, body, aid, principal)) : this.#node.ask(aid, VERBS[spec.access], body, timeoutMs);
-    const outcome = unpack(await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })));
+    const outcome = unpack(await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })), outcomeCodec);
     if (!Array.isArray(outcome)) throw new Fault('RN-AGENT-009', `${name} sent a malformed response`);
     if (outcome[0] !== null) throw faultFromReport(outcome[0]);
     return validate(spec.output, outcome[1]) as OutputOf<Rpc[Method]>;
@@ -130,13 +136,13 @@ export class PeerRpc {
     const known = this.#routes.get(method);
     try {
       const result = known === undefined ? this.#find(method, from).then((route) => invoke(route, access, input, call)) : invoke(known, access, input, call);
-      return result instanceof Promise ? this.#await(result, call, id, timeoutMs) : pack([null, result]);
+      return result instanceof Promise ? this.#await(result, call, id, timeoutMs, known?.outcomeCodec) : pack([null, result], known?.outcomeCodec);
     } catch (error) {
       return pack([errorReport(error)]);
     }
   }
 
-  #await(result: Promise<unknown>, call: ServedCall, id: string, timeoutMs: number): Promise<Uint8Array> {
+  #await(result: Promise<unknown>, call: ServedCall, id: string, timeoutMs: number, codec: Codec | undefined): Promise<Uint8Array> {
     const key = `${call.from} ${id}`;
     this.#serving.set(key, call);
     return new Promise((resolve) => {
@@ -144,7 +150,7 @@ export class PeerRpc {
         clearTimeout(timer);
         this.#serving.delete(key);
         try {
-          resolve(pack(outcome));
+          resolve(pack(outcome, codec));
         } catch (error) {
           resolve(pack([errorReport(error)]));
         }
@@ -162,7 +168,7 @@ export class PeerRpc {
 
   #open(body: Uint8Array, from: string): Envelope {
     try {
-      const envelope = unpack(body);
+      const envelope = unpack(body, this.#envelope);
       if (isEnvelope(envelope)) return envelope;
       throw new Fault('RN-AGENT-008', 'the request is malformed');
     } catch (error) {
@@ -176,11 +182,12 @@ export class PeerRpc {
     return new Uint8Array(0);
   }
 
-  async #find(method: string, from?: string): Promise<RpcRoute> {
+  async #find(method: string, from?: string): Promise<KnownRoute> {
     const route = await this.#route(method);
     if (route !== undefined) {
-      this.#routes.set(method, route);
-      return route;
+      const known = { ...route, outcomeCodec: listCodec((index) => (index === 1 ? codecOf(route.spec.output) : ANY_VALUE)) };
+      this.#routes.set(method, known);
+      return known;
     }
     if (from !== undefined) this.#node.monitor?.countInvalid(from, method);
     throw new Fault('RN-AGENT-008', `the agent on ${this.#members.self().name} does not support this request`, {

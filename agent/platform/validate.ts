@@ -2,10 +2,18 @@
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
+import { ANY_VALUE, type Codec } from './plain-payload.ts';
+import { compileCodec } from './schema-codec.ts';
+
+interface Usage {
+  uses: number;
+  compiled: z.ZodType | undefined;
+  codec: Codec | undefined;
+}
 
 /** Compiling a schema costs memory, so only those in frequent use are compiled. */
 const COMPILED_AFTER_USES = 200;
-const usage = new WeakMap<z.ZodType, { uses: number; schema: z.ZodType }>();
+const usage = new WeakMap<z.ZodType, Usage>();
 
 export function validate<Schema extends z.ZodType>(schema: Schema, value: unknown): z.output<Schema> {
   const checked = check(fastest(schema), value, 'request');
@@ -13,10 +21,21 @@ export function validate<Schema extends z.ZodType>(schema: Schema, value: unknow
   throw new Fault('RN-AGENT-008', checked.problem);
 }
 
+/** The fastest codec for values of this schema. */
+export function codecOf(schema: z.ZodType): Codec {
+  const entry = use(schema);
+  return entry.uses < COMPILED_AFTER_USES ? ANY_VALUE : (entry.codec ??= compileCodec(schema));
+}
+
 function fastest<Schema extends z.ZodType>(schema: Schema): Schema {
+  const entry = use(schema);
+  if (entry.uses >= COMPILED_AFTER_USES) return (entry.compiled ??= z.compile(schema)) as Schema;
+  return schema;
+}
+
+function use(schema: z.ZodType): Usage {
   let entry = usage.get(schema);
-  if (entry === undefined) usage.set(schema, (entry = { uses: 0, schema }));
-  entry.uses += 1;
-  if (entry.uses === COMPILED_AFTER_USES) entry.schema = z.compile(schema);
-  return entry.schema as Schema;
+  if (entry === undefined) usage.set(schema, (entry = { uses: 0, compiled: undefined, codec: undefined }));
+  if (entry.uses < COMPILED_AFTER_USES) entry.uses += 1;
+  return entry;
 }

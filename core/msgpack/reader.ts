@@ -45,6 +45,18 @@ export class RmpReader {
     return this.#at;
   }
 
+  /** A byte at or after the next value's start, without consuming it. */
+  peek(ahead = 0): number | undefined {
+    return this.#bytes[this.#at + ahead];
+  }
+
+  /** Consumes these bytes if they are next. */
+  skip(encoded: Uint8Array): boolean {
+    if (!stands(encoded, this.#bytes, this.#at)) return false;
+    this.#at += encoded.length;
+    return true;
+  }
+
   /** Consume a nil if one is next. */
   nil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false;

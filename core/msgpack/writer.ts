@@ -10,6 +10,9 @@ const UINT32 = 0x1_0000_0000;
 const INT_BYTES_MAX = 9;
 /** One UTF-16 unit is at most three bytes of UTF-8 (a pair of them four). */
 const UTF8_BYTES_PER_UNIT_MAX = 3;
+/** Up to these lengths a loop is faster than a call into the engine. */
+const SHORT_TEXT_MAX = 64;
+const SHORT_COPY_BYTES_MAX = 16;
 /** Scratch space for encoding floats. */
 const float = new DataView(new ArrayBuffer(8));
 
@@ -78,7 +81,7 @@ export class RmpWriter {
   }
 
   str(value: string): void {
-    if (value.length < 32 && this.#shortAscii(value)) return;
+    if (this.shortAscii(value)) return;
     // Encoded in place, behind the head that fits if every unit is one byte; moved where that guess was too short.
     const start = this.#length;
     const guess = strHeadBytes(value.length);
@@ -92,6 +95,26 @@ export class RmpWriter {
     else if (length < 0x1_0000) this.#head16(0xda, length);
     else this.#head32(0xdb, length);
     this.#length += length;
+  }
+
+  /** Writes a text if it is short and ASCII, which is cheaper than calling the encoder. */
+  shortAscii(value: string): boolean {
+    const { length } = value;
+    if (length > SHORT_TEXT_MAX) return false;
+    const headBytes = length < 32 ? 1 : 2;
+    const at = this.#reserve(headBytes + length);
+    const bytes = this.#bytes;
+    for (let index = 0; index < length; index += 1) {
+      const unit = value.charCodeAt(index);
+      if (unit >= 0x80) {
+        this.#length = at;
+        return false;
+      }
+      bytes[at + headBytes + index] = unit;
+    }
+    bytes[at] = length < 32 ? 0xa0 | length : 0xd9;
+    if (length >= 32) bytes[at + 1] = length;
+    return true;
   }
 
   bin(value: Uint8Array): void {
@@ -144,7 +167,9 @@ export class RmpWriter {
   /** Bytes as they are: an already encoded value. */
   raw(bytes: Uint8Array): void {
     const at = this.#reserve(bytes.length);
-    this.#bytes.set(bytes, at);
+    const target = this.#bytes;
+    if (bytes.length > SHORT_COPY_BYTES_MAX) target.set(bytes, at);
+    else for (let index = 0; index < bytes.length; index += 1) target[at + index] = bytes[index] ?? 0;
   }
 
   /** Overwrite bytes already written (an array head that was left open). */
@@ -191,20 +216,6 @@ export class RmpWriter {
     else if (value >= -0x8000) this.#head16(0xd1, value & 0xffff);
     else if (value >= -0x8000_0000) this.#head32(0xd2, value >>> 0);
     else this.#wide(0xd3, value);
-  }
-
-  #shortAscii(value: string): boolean {
-    const at = this.#reserve(value.length + 1);
-    for (let index = 0; index < value.length; index += 1) {
-      const unit = value.charCodeAt(index);
-      if (unit >= 0x80) {
-        this.#length = at;
-        return false;
-      }
-      this.#bytes[at + 1 + index] = unit;
-    }
-    this.#bytes[at] = 0xa0 | value.length;
-    return true;
   }
 
   #byte(value: number): void {
