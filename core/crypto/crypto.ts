@@ -23,6 +23,10 @@ export interface DhKey {
   readonly handle: unknown;
 }
 
+/** `seal` or `open` with its key and nonce already set up. Each can be called only once. */
+export type Sealer = (aad: Uint8Array, plaintext: Uint8Array, headroom: number) => Uint8Array;
+export type Opener = (aad: Uint8Array, sealed: Uint8Array) => Uint8Array | undefined;
+
 export interface CryptoPort {
   /** SHA-256 over the concatenation of the parts; 32 bytes. */
   sha256(...parts: readonly Uint8Array[]): Uint8Array;
@@ -40,6 +44,9 @@ export interface CryptoPort {
   seal(key: AeadKey, nonce: Uint8Array, aad: Uint8Array, plaintext: Uint8Array, headroom?: number): Uint8Array;
   /** Decrypt ciphertext followed by its tag; `undefined` when the tag does not fit. */
   open(key: AeadKey, nonce: Uint8Array, aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
+  /** Offered by an adapter for which setting up a cipher costs more than a short message. */
+  prepareSeal?(key: AeadKey, nonce: Uint8Array): Sealer;
+  prepareOpen?(key: AeadKey, nonce: Uint8Array): Opener;
 
   /** An Ed25519 key pair from a 32-byte seed. */
   signKey(seed: Uint8Array): SignKey;

@@ -21,9 +21,10 @@ import {
 } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { base64url, concat } from '#core/bytes/bytes.ts';
-import type { AeadKey, CryptoPort, DhKey, SignKey } from '#core/crypto/crypto.ts';
+import type { AeadKey, CryptoPort, DhKey, Opener, Sealer, SignKey } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Entropy } from '#core/random/random.ts';
+import { update, updateInto } from './cipher-update.ts';
 
 const CIPHER = 'chacha20-poly1305';
 const TAG_BYTES = 16;
@@ -87,34 +88,10 @@ export function createNodeCrypto(): CryptoPort {
       assert(raw.length === 32, 'an AEAD key has 32 bytes');
       return { aead: createSecretKey(raw) };
     },
-    seal(key, nonce, aad, plaintext, headroom = 0) {
-      const cipher = createCipheriv(CIPHER, keyObject(key), nonce, CIPHER_OPTIONS);
-      cipher.setAAD(aad, { plaintextLength: plaintext.length });
-      const body = cipher.update(plaintext);
-      cipher.final();
-      // Small buffers come from Node's pool, which suits data that is sent and released at once.
-      const sealed = Buffer.allocUnsafe(headroom + body.length + TAG_BYTES);
-      sealed.fill(0, 0, headroom);
-      sealed.set(body, headroom);
-      sealed.set(cipher.getAuthTag(), headroom + body.length);
-      return sealed;
-    },
-    open(key, nonce, aad, sealed) {
-      if (sealed.length < TAG_BYTES) return undefined;
-      const split = sealed.length - TAG_BYTES;
-      const decipher = createDecipheriv(CIPHER, keyObject(key), nonce, CIPHER_OPTIONS);
-      decipher.setAAD(aad, { plaintextLength: split });
-      decipher.setAuthTag(sealed.subarray(split));
-      const plaintext = decipher.update(sealed.subarray(0, split));
-      try {
-        decipher.final();
-      } catch (error) {
-        if (error instanceof Error) return undefined; // the tag does not fit: an expected outcome
-        throw error;
-      }
-      // Return a plain array. Each message takes a view of it, which costs a third of a view of a Buffer.
-      return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.byteLength);
-    },
+    seal: (key, nonce, aad, plaintext, headroom = 0) => prepareSeal(key, nonce)(aad, plaintext, headroom),
+    open: (key, nonce, aad, sealed) => prepareOpen(key, nonce)(aad, sealed),
+    prepareSeal,
+    prepareOpen,
     signKey(seed) {
       assert(seed.length === 32, 'an Ed25519 seed has 32 bytes');
       const handle = createPrivateKey({ format: 'der', type: 'pkcs8', key: Buffer.concat([PKCS8_ED25519, seed]) });
@@ -149,6 +126,38 @@ export function createNodeCrypto(): CryptoPort {
     equal(a, b) {
       return a.length === b.length && timingSafeEqual(a, b);
     },
+  };
+}
+
+function prepareSeal(key: AeadKey, nonce: Uint8Array): Sealer {
+  const cipher = createCipheriv(CIPHER, keyObject(key), nonce, CIPHER_OPTIONS);
+  return (aad, plaintext, headroom) => {
+    cipher.setAAD(aad, { plaintextLength: plaintext.length });
+    // Small buffers come from Node's pool, which suits data that is sent and released at once.
+    const sealed = Buffer.allocUnsafe(headroom + plaintext.length + TAG_BYTES);
+    for (let at = 0; at < headroom; at += 1) sealed[at] = 0;
+    updateInto(cipher, plaintext, sealed, headroom);
+    cipher.final();
+    sealed.set(cipher.getAuthTag(), headroom + plaintext.length);
+    return sealed;
+  };
+}
+
+function prepareOpen(key: AeadKey, nonce: Uint8Array): Opener {
+  const decipher = createDecipheriv(CIPHER, keyObject(key), nonce, CIPHER_OPTIONS);
+  return (aad, sealed) => {
+    if (sealed.length < TAG_BYTES) return undefined;
+    const split = sealed.length - TAG_BYTES;
+    decipher.setAAD(aad, { plaintextLength: split });
+    decipher.setAuthTag(sealed.subarray(split));
+    const plaintext = update(decipher, sealed.subarray(0, split));
+    try {
+      decipher.final();
+    } catch (error) {
+      if (error instanceof Error) return undefined; // the tag does not fit: an expected outcome
+      throw error;
+    }
+    return plaintext;
   };
 }
 

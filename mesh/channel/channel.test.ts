@@ -136,6 +136,20 @@ describe('transport', () => {
     expect(right.receive.records).toBe(2);
   });
 
+  test('W-25 a cipher that was set up ahead gives the same records, also across a re-key', () => {
+    const [plain, sender, receiver] = [0, 1, 2].map(() => new CipherState(crypto, new Uint8Array(32).fill(5))) as [CipherState, CipherState, CipherState];
+    for (const [round, length] of [0, 1, 300, 70_000, 131_073].entries()) {
+      const message = Uint8Array.from({ length }, (_, at) => at % 251);
+      sender.prepareSeal();
+      receiver.prepareOpen();
+      if (round === 2) for (const state of [plain, sender, receiver]) state.rekey();
+      const sealed = sender.seal(utf8('header'), message);
+      expect(hex(sealed)).toBe(hex(plain.seal(utf8('header'), message)));
+      if (round === 1) expect(receiver.open(utf8('other'), sealed)).toBeUndefined();
+      expect(hex(receiver.open(utf8('header'), sealed)!)).toBe(hex(message));
+    }
+  });
+
   test('W-25 REKEY is the encryption of zeros under the largest nonce', () => {
     const raw = new Uint8Array(32).fill(5);
     const nonce = Uint8Array.of(0, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 255);

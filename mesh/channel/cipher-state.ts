@@ -3,7 +3,7 @@
  * fails to decrypt ends the session, so the two ends stay in step.
  */
 import { assert } from '#core/errors/assert.ts';
-import type { AeadKey, CryptoPort } from '#core/crypto/crypto.ts';
+import type { AeadKey, CryptoPort, Opener, Sealer } from '#core/crypto/crypto.ts';
 import { SESSION_RECORDS_MAX } from './limits.ts';
 
 const EMPTY = new Uint8Array(0);
@@ -22,6 +22,9 @@ export class CipherState {
   #records = 0;
   // Reused: 32 zero bits, then the counter as 64 bits little-endian (Noise specification §12.3).
   readonly #nonce = new Uint8Array(12);
+  /** For the current key and counter only. */
+  #sealer: Sealer | undefined;
+  #opener: Opener | undefined;
 
   constructor(crypto: CryptoPort, rawKey: Uint8Array) {
     this.#crypto = crypto;
@@ -38,10 +41,22 @@ export class CipherState {
     return this.#records >= SESSION_RECORDS_MAX;
   }
 
+  /** Sets up the next {@link seal} ahead of time. */
+  prepareSeal(): void {
+    this.#sealer ??= this.#crypto.prepareSeal?.(this.#key, this.#nextNonce());
+  }
+
+  /** Sets up the next {@link open} ahead of time. */
+  prepareOpen(): void {
+    this.#opener ??= this.#crypto.prepareOpen?.(this.#key, this.#nextNonce());
+  }
+
   /** Encrypt the next record: `headroom` zero bytes, ciphertext, tag. */
   seal(aad: Uint8Array, plaintext: Uint8Array, headroom = 0): Uint8Array {
     assert(!this.isExhausted, 'a session ends before 2^32 records');
-    const sealed = this.#crypto.seal(this.#key, this.#nextNonce(), aad, plaintext, headroom);
+    const sealer = this.#sealer;
+    this.#sealer = this.#opener = undefined;
+    const sealed = sealer === undefined ? this.#crypto.seal(this.#key, this.#nextNonce(), aad, plaintext, headroom) : sealer(aad, plaintext, headroom);
     this.#records += 1;
     return sealed;
   }
@@ -49,13 +64,16 @@ export class CipherState {
   /** Decrypts the next record; undefined if authentication fails. */
   open(aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     if (this.isExhausted) return undefined;
-    const plaintext = this.#crypto.open(this.#key, this.#nextNonce(), aad, sealed);
+    const opener = this.#opener;
+    this.#sealer = this.#opener = undefined;
+    const plaintext = opener === undefined ? this.#crypto.open(this.#key, this.#nextNonce(), aad, sealed) : opener(aad, sealed);
     if (plaintext !== undefined) this.#records += 1;
     return plaintext;
   }
 
   /** REKEY (Noise specification §4.2, §11.3): derives a new key from which the old one cannot be recovered. The counter continues. */
   rekey(): void {
+    this.#sealer = this.#opener = undefined;
     const sealed = this.#crypto.seal(this.#key, REKEY_NONCE, EMPTY, ZEROS);
     this.#key = this.#crypto.aeadKey(sealed.subarray(0, KEY_BYTES));
   }

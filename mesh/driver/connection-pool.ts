@@ -17,6 +17,7 @@ export class ConnectionPool {
   /** Takes over the connections of operators' clients. */
   operators: OperatorGateway | undefined;
   offlineReason: () => OfflineReason | undefined = () => undefined;
+  isOpen: (id: number) => boolean = () => false;
   readonly #transport: Transport;
   readonly #input: (input: SwarmInput) => void;
   readonly #connections = new Map<number, Connection>();
@@ -161,6 +162,13 @@ export class ConnectionPool {
     this.#attach(id, connection);
   };
 
+  #receive(id: number, connection: Connection, bytes: Uint8Array): void {
+    // A handshake keeps views of its frames. An open session keeps only what it decrypts or copies.
+    const isCopied = this.isOpen(id);
+    this.#input({ kind: 'received', connection: id, bytes });
+    if (isCopied) connection.release?.(bytes);
+  }
+
   #attach(id: number, connection: Connection): void {
     let isFirst = !connection.outgoing;
     let operator: ConnectionEvents | undefined;
@@ -173,7 +181,7 @@ export class ConnectionPool {
       bytes: (chunk) => {
         if (isFirst && hasPreface(chunk)) operator = this.operators?.accept(connection, release);
         if (operator !== undefined) operator.bytes(isFirst ? chunk.subarray(PREFACE.length) : chunk);
-        else if (this.#connections.get(id) === connection) this.#input({ kind: 'received', connection: id, bytes: chunk });
+        else if (this.#connections.get(id) === connection) this.#receive(id, connection, chunk);
         isFirst = false;
       },
       drained: () => (operator === undefined ? this.#input({ kind: 'backlog', connection: id, bytes: 0 }) : operator.drained()),

@@ -70,6 +70,7 @@ export class EffectLoop {
     this.#host = host;
     this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
     this.pool.offlineReason = () => this.offline && (this.offline.code === 'RN-MESH-106' ? 'disk-full' : 'disk-read-only');
+    this.pool.isOpen = (id) => this.swarm?.isOpen(id) === true;
     this.alarm = new Alarm(this.#env.clock, {
       wakeAt: () => (this.#host.isRunning() && this.offline === undefined ? this.swarm?.wakeAt : undefined),
       stalled: (lagMs) => this.input({ kind: 'stalled', lagMs }),
@@ -185,6 +186,7 @@ export class EffectLoop {
     if (swarm === null || this.offline !== undefined) return;
     const effects = swarm.step(FLUSH, this.#now());
     this.#perform(effects);
+    for (const { connection } of effects.send) swarm.afterWrite(connection);
   };
 
   /** Runs all commands of one event-loop turn together, with a single sync. */

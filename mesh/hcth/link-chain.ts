@@ -8,6 +8,7 @@
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
+import { HEADER_BYTES_COVERED } from '#mesh/wire/limits.ts';
 import type { Position, Void } from '#mesh/wire/message.ts';
 import { chainHead, chainLeaf, chainVoid } from './chain.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
@@ -15,6 +16,8 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 const DIGEST_BYTES = 32;
 /** The ring's initial capacity, which is enough for an idle link between two checkpoints. */
 const RING_POSITIONS_START = 32;
+/** A frame up to this size is copied and hashed later, so that neither its delivery nor its response waits for that. */
+const DEFERRED_BYTES_MAX = 1_024;
 
 /** The result of looking up a past position. */
 export type PastHead = { readonly kind: 'head'; readonly head: Uint8Array } | { readonly kind: 'too-old' } | { readonly kind: 'not-yet' };
@@ -33,6 +36,9 @@ export class LinkChain {
   #sequence: number;
   #head: Uint8Array;
   #voidPending = false;
+  /** The newest frame's header and plaintext, while `#head` is still that of the frame before. */
+  #deferred: Uint8Array | undefined;
+  #deferredBytes = 0;
 
   /** Continue from a position; at sequence 0 `head` is the genesis of {@link linkGenesis}. */
   constructor(crypto: CryptoPort, start: Position) {
@@ -50,11 +56,12 @@ export class LinkChain {
   }
 
   get head(): Uint8Array {
+    this.settle();
     return this.#head;
   }
 
   get position(): Position {
-    return { incarnation: this.incarnation, nonce: this.nonce, sequence: this.#sequence, head: this.#head };
+    return { incarnation: this.incarnation, nonce: this.nonce, sequence: this.#sequence, head: this.head };
   }
 
   /** Whether the present position may be signed: false between a void and the VOID frame that says so. */
@@ -64,14 +71,27 @@ export class LinkChain {
 
   /** Chain the next frame: the 20 covered header bytes and the plaintext. */
   append(header20: Uint8Array, plaintext: Uint8Array): void {
-    this.#head = chainHead(this.#crypto, this.#head, chainLeaf(this.#crypto, header20, plaintext));
+    this.settle();
     this.#sequence += 1;
     this.#voidPending = false;
-    this.#remember();
+    if (plaintext.length > DEFERRED_BYTES_MAX) return this.#hash(header20, plaintext);
+    this.#deferred ??= new Uint8Array(HEADER_BYTES_COVERED + DEFERRED_BYTES_MAX);
+    this.#deferred.set(header20);
+    this.#deferred.set(plaintext, header20.length);
+    this.#deferredBytes = header20.length + plaintext.length;
+  }
+
+  /** Hashes the newest frame, if that is still due. Everything that reads a head does so first. */
+  settle(): void {
+    const bytes = this.#deferredBytes;
+    if (bytes === 0 || this.#deferred === undefined) return;
+    this.#deferredBytes = 0;
+    this.#hash(this.#deferred.subarray(0, HEADER_BYTES_COVERED), this.#deferred.subarray(HEADER_BYTES_COVERED, bytes));
   }
 
   /** The head after frame `sequence`, as far as it is remembered. */
   headAt(sequence: number): PastHead {
+    this.settle();
     if (sequence > this.#sequence) return { kind: 'not-yet' };
     const slot = sequence % this.#ringSequence.length;
     if (sequence < 0 || this.#ringSequence[slot] !== sequence) return { kind: 'too-old' };
@@ -89,7 +109,7 @@ export class LinkChain {
     const known = this.headAt(received.sequence);
     if (known.kind === 'not-yet' || (known.kind === 'head' && !bytesEqual(known.head, received.head))) return { kind: 'mismatch' };
     if (received.sequence === this.#sequence) return { kind: 'none' };
-    const message: Void = { kind: 'void', from: received.sequence, to: this.#sequence, head: this.#head };
+    const message: Void = { kind: 'void', from: received.sequence, to: this.#sequence, head: this.head };
     this.#jump(message, received.head);
     return { kind: 'void', message };
   }
@@ -100,8 +120,13 @@ export class LinkChain {
     if (message.to <= message.from) return { kind: 'refused', why: `void from ${message.from} to ${message.to} is empty` };
     // Larger numbers are not exact integers.
     if (message.to > LIMITS.sequenceMax) return { kind: 'refused', why: `void to ${message.to} exceeds ${LIMITS.sequenceMax}` };
-    this.#jump(message, this.#head);
+    this.#jump(message, this.head);
     return { kind: 'applied', lost: message.to - message.from };
+  }
+
+  #hash(header20: Uint8Array, plaintext: Uint8Array): void {
+    this.#head = chainHead(this.#crypto, this.#head, chainLeaf(this.#crypto, header20, plaintext));
+    this.#remember();
   }
 
   #jump(message: Void, base: Uint8Array): void {

@@ -75,6 +75,11 @@ export class Swarm {
     return this.#node.peers.get(aid)?.session?.remote.host ?? null;
   }
 
+  /** Whether the handshake on this connection is complete. */
+  isOpen(connection: number): boolean {
+    return this.#node.contexts.get(connection)?.session.state === 'open';
+  }
+
   /** Finds a high-risk command by id prefix; undefined if none or several match. */
   request(typed: string): CommandView | undefined {
     return this.#layers.views.request(typed);
@@ -268,6 +273,11 @@ export class Swarm {
     this.#node.beginStep(now);
     this.#layers.rpc.answer(call, shape, answer);
     return this.#effects();
+  }
+
+  /** An optional hint that a connection's output has been written. It has no effects. */
+  afterWrite(connection: number): void {
+    this.#node.contexts.get(connection)?.session.afterWrite();
   }
 
   #effects(): SwarmEffects {

@@ -27,6 +27,8 @@ export const SESSION_LIMITS = {
   batchBytesMax: 65_536,
   /** Calls after which a frame is sent before the turn ends, if the peer's frame rate allows. */
   earlyEntries: 32,
+  /** A session whose frames follow each other this closely sets up its next ciphers in advance. */
+  busyGapMsMax: 20,
   /** A checkpoint is sent every slot, after this many frames or bytes, and in BYE. */
   slotMs: MINUTE,
   checkpointFrames: 1_024,

@@ -25,6 +25,12 @@ export class SealedChannel {
     return this.#states.send.isExhausted || this.#states.receive.isExhausted;
   }
 
+  /** Sets up the ciphers for the next frame in each direction. */
+  prepare(): void {
+    this.#states.receive.prepareOpen();
+    this.#states.send.prepareSeal();
+  }
+
   /** A complete frame around the plaintext. */
   seal(crypto: CryptoPort, fields: FrameFields, plaintext: Uint8Array): Uint8Array {
     const { send } = this.#states;

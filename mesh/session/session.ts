@@ -62,6 +62,7 @@ export class Session implements SessionHandle, OpeningPort {
   /** What the peer accepts as wire payload. */
   #payloadBytesMax = PAYLOAD_BYTES_MAX_PRE_AUTH;
   #peerFrames = 0;
+  #writtenAt: Millis = -NEVER;
   /** The method of the peer's previous call. */
   #method: KnownText = { text: '', bytes: new Uint8Array(0) };
 
@@ -198,6 +199,16 @@ export class Session implements SessionHandle, OpeningPort {
   flush(now: Millis): void {
     this.#now = now;
     if (this.#batch.size > 0) this.#flushBatch();
+  }
+
+  /** Called once the output is written. Does work that would otherwise delay the next frame, while the peer is busy with this one. */
+  afterWrite(): void {
+    const isBusy = this.#now - this.#writtenAt < LIMITS.busyGapMsMax;
+    this.#writtenAt = this.#now;
+    if (!isBusy || this.#state !== 'open') return;
+    this.#channel?.prepare();
+    this.#link?.receiving.settle();
+    this.#link?.sending.settle();
   }
 
   /** Whether messages wait for {@link flush}. */

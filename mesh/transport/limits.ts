@@ -6,3 +6,5 @@ export const WRITABLE_BYTES_HIGH = 65_536;
 export const BACKLOG = 128;
 /** A connection yields to the others after this much time spent on its bytes. */
 export const READ_SLICE_MS = 10;
+/** A received chunk of this size is freed as soon as it is decrypted. A smaller one is left to the garbage collector. */
+export const RELEASED_BYTES_MIN = 16 * 1024;

@@ -1,8 +1,9 @@
 /** The TCP transport. Nagle's algorithm is off, because the session already writes once per event-loop turn. Timeouts are left to the protocol machines. */
 import { type Server, type Socket, connect, createServer, isIP } from 'node:net';
 import { Fault } from '#core/errors/fault.ts';
+import { freeBuffer } from '#core/node/free-buffer.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
-import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS } from './limits.ts';
+import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS, RELEASED_BYTES_MIN } from './limits.ts';
 import type { Address, CloseReason, Connection, ConnectionEvents, DialEvents, Dialling, Listener, Transport } from './transport.ts';
 
 /** The operating system's TCP; `from` is the address to dial from, the system's choice where absent. */
@@ -138,6 +139,10 @@ class TcpConnection implements Connection {
 
   write(bytes: Uint8Array): boolean {
     return this.#socket.writable ? this.#socket.write(bytes) : true;
+  }
+
+  release(chunk: Uint8Array): void {
+    if (chunk.length >= RELEASED_BYTES_MIN) freeBuffer(chunk);
   }
 
   pause(): void {

@@ -39,6 +39,8 @@ export interface Connection {
   listen(events: ConnectionEvents): void;
   /** Send bytes; false asks to wait for `drained`. The bytes must not be changed afterwards. Ignored once closed. */
   write(bytes: Uint8Array): boolean;
+  /** The listener holds no view of this received chunk any more. */
+  release?(chunk: Uint8Array): void;
   /** Pauses and resumes `bytes` events, for back-pressure. */
   pause(): void;
   resume(): void;

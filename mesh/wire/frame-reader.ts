@@ -53,19 +53,25 @@ export class FrameReader {
 
   /** The next complete frame, the reason to close the connection, or undefined when more bytes are needed. */
   next(): Frame | Refused | undefined {
-    if (!this.isPartial && this.#refusal === undefined) return undefined;
+    if (!this.isPartial && this.#refusal === undefined) return this.#dropChunk();
     const length = this.#number(16);
     this.#refusal ??= this.#refuseStart(length);
     if (this.#refusal !== undefined) return this.#refusal;
     const total = HEADER_BYTES + (length ?? 0);
     if (this.bytesHeld < total) {
       this.#hold(this.#chunk.length - this.#at);
-      return undefined;
+      return this.#dropChunk();
     }
     const bytes = this.#take(total);
     const frame = this.#verified(bytes);
     if (frame.kind === 'refused') this.#refusal = frame;
     return frame;
+  }
+
+  /** The caller may free a chunk that is used up. */
+  #dropChunk(): undefined {
+    this.#chunk = EMPTY;
+    this.#at = 0;
   }
 
   #byte(index: number): number | undefined {

@@ -14,8 +14,11 @@ export const WATCHDOG_SECONDS = 120;
 /** Lights by their names in the kernel, the best one first: Raspberry Pis call theirs ACT (led0 on older kernels) and PWR. */
 export const LIGHTS = ['ACT', 'led0', 'green:status', 'status', 'sys_led', 'power', 'PWR', 'led1'] as const;
 
-/** By default glibc raises both thresholds as the agent runs, and then keeps about 4 MB that the JIT compiler has freed. */
-export const MALLOC_ENVIRONMENT = { MALLOC_TRIM_THRESHOLD_: '131072', MALLOC_MMAP_THRESHOLD_: '1048576' } as const;
+/**
+ * glibc returns only the end of a heap to the system, so the holes that buffers leave would stay resident. With these settings a buffer
+ * that fits no hole gets its own mapping instead of growing the heap, and all threads reuse the same holes.
+ */
+export const MALLOC_ENVIRONMENT = { MALLOC_TRIM_THRESHOLD_: '131072', MALLOC_MMAP_THRESHOLD_: '16384', MALLOC_ARENA_MAX: '1' } as const;
 
 /** Variables that could change what the executable runs. */
 const UNSET = [

@@ -2,6 +2,7 @@
 import { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject, timingSafeEqual } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { pack, unpack } from '#agent/platform/payload.ts';
+import { update } from '#core/node/cipher-update.ts';
 import type { Pieces, SealedRecord } from './protocol.ts';
 import type { Version } from './version.ts';
 
@@ -41,7 +42,7 @@ export class StoreKey {
   sealChunk(plain: Uint8Array): { readonly id: string; readonly data: Pieces } {
     const address = createHmac('sha256', this.#address).update(plain).digest();
     const cipher = createCipheriv(CIPHER, this.#chunk, address.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-    const ciphertext = cipher.update(plain);
+    const ciphertext = update(cipher, plain);
     cipher.final();
     const header = Buffer.concat([Buffer.alloc(CHECKSUM_BYTES), cipher.getAuthTag()]);
     header.writeUInt32BE(crc32(ciphertext, crc32(header.subarray(CHECKSUM_BYTES))));
@@ -58,7 +59,7 @@ export class StoreKey {
     for (const piece of data) {
       if (piece.length > skip) {
         checksum = crc32(piece.subarray(skip), checksum);
-        plain.push(decipher.update(piece.subarray(skip)));
+        plain.push(update(decipher, piece.subarray(skip)));
       }
       skip = Math.max(0, skip - piece.length);
     }
