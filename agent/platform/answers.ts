@@ -11,6 +11,11 @@ export function listOf(items: readonly string[], max = 8): string {
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`;
 }
 
+/** Whether the text has the name as a whole word. */
+export function mentions(text: string, name: string): boolean {
+  return new RegExp(`(?<![\\w.-])${name.replaceAll(/[^\w\s-]/g, '\\$&')}(?![\\w-])`).test(text);
+}
+
 /** "2 pools: a and b." */
 export function listing(noun: string, names: readonly string[]): string {
   return names.length === 0 ? `There are no ${noun}s.` : `${counted(names.length, noun)}: ${listOf(names)}.`;

@@ -67,6 +67,8 @@ export interface NameType {
   readonly takesPrecedence?: true;
   /** The name is never taken for that of a systemd service. */
   readonly isProgram?: true;
+  /** Nouns that a query of the machines has too. On a mesh with such names, that query does not answer them. */
+  readonly sharedNouns?: string;
 }
 
 /** A span of the past. `to` is undefined if it lasts until now, and `text` completes a sentence: "in the last 2 hours". */
@@ -159,6 +161,8 @@ interface FrameWords {
   readonly precedes?: true | NameType;
   /** The answer covers the past. Without this or a time range, an answer to a question in a past tense says that the past is unknown. */
   readonly coversPast?: true;
+  /** Left out of the speech grammar and the switch menu. */
+  readonly isUnspoken?: true;
 }
 
 /** The words for one use of an API method. A method that is not read-only has `verbs`, one of which must begin the sentence ("roll web back" has the verb "roll back"); it is confirmed. */

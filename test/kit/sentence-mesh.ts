@@ -25,7 +25,7 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   'services.history': [{ name: 'blog', action: 'stopped' }],
   'ingress.list': [{ hosts: ['web.local'] }, { hosts: ['wiki.local'] }],
   'backups.list': [{ host: 'nas', path: '/mnt/usb/store', schedule: {} }],
-  'workflows.list': { workflows: named('backup'), runs: [] },
+  'workflows.list': { workflows: named('backup', 'scheduled-76516882'), runs: [] },
   'pools.status': { pools: [{ name: 'thumbs', jobs: { waiting: 3, running: 0, parked: 0 } }] },
   'objects.list': { objects: named('docs/tax.txt'), folders: ['docs/'] },
   'kv.list': { entries: [{ key: 'greeting' }] },

@@ -33,7 +33,14 @@ export function answerOf(stage: Graph, conclusion: Conclusion, verbs: Verbs, pro
   ];
   const text = clauses.join('; ');
   // A node's name keeps its case.
-  return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
+  return `${[...names, ...offline, ...mute].some((name) => text.startsWith(`${name} `) || text.startsWith(`${name},`)) ? text : text.charAt(0).toUpperCase() + text.slice(1)}.${coverageOf(stage)}`;
+}
+
+/** Processes and systemd units are easily taken for the mesh's services. */
+function coverageOf(stage: Graph): string {
+  const listed = stepOf(stage, 'scatter')?.questions.filter((name) => !conditionsOf(stage).some(({ question }) => question === name)) ?? [];
+  const what = listed.includes('processes') ? 'processes' : listed.includes('services') ? 'systemd units' : undefined;
+  return what === undefined ? '' : ` These are ${what}; \`robonet service list\` shows the mesh's apps and services.`;
 }
 
 export function scopeOf(stage: Graph): Record<'isPresence' | 'isNarrow' | 'namesProblems', boolean> {

@@ -107,9 +107,12 @@ export async function callIntent(
   output.line(printable(text), ...(rows.length === 0 ? [] : table));
   if (intent.isReadOnly && part === undefined)
     output.note(output.notePalette.dim(printable(`plan ${plan.id}: reads only, changes nothing (${intent.phrase})`)));
-  if (part?.isLast === false && intent.progress !== undefined) {
-    output.note(output.notePalette.dim('waiting until that is done; Ctrl-C cancels the later steps'));
-    await awaitChange(intent, { input: call.input, output: result, startedAt }, bound(client, { signal }), signal);
+  if (intent.progress === undefined) return EXIT.ok;
+  if (part === undefined) {
+    output.note(output.notePalette.dim('this continues in the background and may still fail; `robonet status` reports that'));
+    return EXIT.ok;
   }
+  output.note(output.notePalette.dim(`waiting until that is done; Ctrl-C ${part.isLast ? 'ends only the wait' : 'cancels the later steps'}`));
+  await awaitChange(intent, { input: call.input, output: result, startedAt, isLast: part.isLast }, bound(client, { signal }), signal);
   return EXIT.ok;
 }

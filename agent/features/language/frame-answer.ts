@@ -4,7 +4,7 @@ import type { Answer, AnswerContext } from '#agent/platform/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { withProblems } from './feature-problems.ts';
 import type { Fill, Said } from './fill-frame.ts';
-import type { CompiledFrame } from './frame-words.ts';
+import { type CompiledFrame, isNameType } from './frame-words.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast, ONLY_PRESENT } from './tense.ts';
 import { rangeOf } from './time-range.ts';
 
@@ -27,7 +27,8 @@ export async function answerOfFrame(
   });
   const past = isAboutPast(said.utterance.words) ? rangeOf(IMPLIED_PERIOD, said.now) : undefined;
   frame.input(watched, said.now);
-  const answer = await withProblems(await frame.answer(output, watched, { ...context, past }), frame.method, context.api);
+  const names = fills.flatMap(({ slot, values }) => (isNameType(slot.type) ? values.map(String) : []));
+  const answer = await withProblems(await frame.answer(output, watched, { ...context, past }), frame.method, names, context.api);
   const ignored = fills.filter(({ slot }) => !read.has(slot.name)).map(({ typed }) => `"${typed}"`);
   return withLead(
     answer,

@@ -17,6 +17,7 @@ import { namedLexicon, namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence
 import { corpus, corpusLexicon } from '#test/kit/sentences.ts';
 import { parseCommandLine } from './do-command-line.ts';
 import { readFailures } from './failures.ts';
+import { Lexicon } from './lexicon.ts';
 import { faultOf, interpret } from './planner.ts';
 import { readSentence } from './read-sentence.ts';
 import { changesSomething, planId } from './reading.ts';
@@ -52,6 +53,12 @@ test('an order that is restated shows the sentence that will run, and has no pla
   expect(await interpret('take a backup', { lexicon: namedLexicon, now: NOW }, features, api)).toMatchObject({
     message: expect.stringContaining('cannot be read now'),
   });
+});
+
+test('a mesh without Pis says so', async () => {
+  const mesh = { lexicon: new Lexicon({ names: ['attic', 'shed'], skills: [] }), now: NOW };
+  expect((await interpret('how much ram is free on every pi except attic', mesh, features, namesApi)).message).toMatch(/^no node reports a Raspberry Pi/);
+  expect((await interpret('how hot is the attic pi', mesh, features, namesApi)).graph[0].on).toEqual(['attic']);
 });
 
 test('a plan shows no value that was not given', async () =>
@@ -130,7 +137,7 @@ describe('an answer', () => {
     const { graph, intent } = await readOnNamedMesh(sentence);
     const call = async (method) => {
       if (outputs[method] instanceof Fault) throw outputs[method];
-      return outputs[method];
+      return { 'status.checked': { problems: [] }, ...outputs }[method];
     };
     const api = { call, stream: (_, { name, isPrefix }) => outputs.versions.filter((one) => (isPrefix ? one.name.startsWith(name) : one.name === name)) };
     return (await answerFor(intent, await callByName(api, graph[0], intent), mesh, api)).text;
@@ -274,6 +281,26 @@ describe('an answer', () => {
     expect(await answerTo('was web restarted today?', { ...outputs, 'services.history': restarted })).toMatch(/^web was restarted by ada/);
     for (const said of ['did blog crash?', 'did blog crash today'])
       expect(await answerTo(said, { ...outputs, 'services.history': [change('stopped', null)] })).toMatch(/blog is failing: exited.*blog is not running/);
+  });
+
+  test('about a service has the events and problems that name it, from any feature', async () => {
+    const moved = { at: NOW - 2_000, node: 'nas', code: 'VOLUME_MOVED', level: 'warning', text: 'nas takes over the volumes of mqtt from laptop' };
+    const problems = ['mqtt', 'mqtt-2'].map((name) => ({ code: 'VOLUME_CHANGES_LOST', severity: 'critical', text: `service ${name} lost changes` }));
+    const timeline = { lines: [moved], truncated: false, unreachable: [] };
+    const outputs = { ...sources, 'services.list': [], 'services.history': [], 'logs.timeline': timeline, 'status.checked': { problems } };
+    expect(await answerTo('did mqtt have any problems today?', outputs)).toMatch(/takes over the volumes of mqtt.*Critical: service mqtt lost changes\.$/);
+  });
+
+  test('names a blocked schedule', async () => {
+    const workflows = [{ name: 'sync', nextAt: null, triggers: ['every minute'], suspended: 'bob is no longer an operator' }];
+    expect(await answerTo('what is scheduled', { ...sources, 'workflows.list': { workflows } })).toMatch(
+      /^1 schedule: the workflow sync, which is blocked: bob/,
+    );
+  });
+
+  test('ranks apps, not processes', async () => {
+    const list = Object.entries({ a: 1, b: 2, c: undefined }).map(([name, memoryBytes]) => ({ name, replicas: [{ node: 'nas', memoryBytes }] }));
+    expect(await answerTo('which app is using the most memory', { 'services.list': list })).toMatch(/first: b \(2 B\) and a .* of c is unknown/);
   });
 
   test('says that an alert is silenced or acknowledged', async () => {

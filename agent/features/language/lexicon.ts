@@ -67,6 +67,7 @@ const HOST_NAMES = new Set(
     stats, temp, spare, max, sync, switch, power, flash, bar, hdd, inference, agent, link, view, room`),
 );
 const PI = /^(r?pi|raspi|raspberry(pi)?)$/;
+const NAME_WITH_PI = /^(?:raspberry pi|raspberry|raspi|r?pi) (?:called |named )?(.+)$|^(.+?) (?:raspberry pi|raspberry|raspi|r?pi)$/;
 const builtInEntries = new WeakMap<Verbs, ReadonlyMap<string, Tag>>();
 
 export class Lexicon {
@@ -94,7 +95,7 @@ export class Lexicon {
 
   /** Also finds a plural by its singular. */
   get(phrase: string): Tag | undefined {
-    const exact = this.#mesh.get(phrase) ?? this.#base.get(phrase);
+    const exact = this.#mesh.get(phrase) ?? this.#base.get(phrase) ?? this.#nameBesidePi(phrase);
     if (exact !== undefined) return exact;
     const singular = phrase.includes('s')
       ? (this.#base.get(phrase.replaceAll(/(?<=[a-z]{2}[^s ])s\b/g, '')) ?? this.#base.get(phrase.replace(/(?<=[a-z]{2})s$/, '')))
@@ -135,6 +136,13 @@ export class Lexicon {
       }
     }
     return { tokens, trailing: before };
+  }
+
+  /** "The attic pi" is attic, whatever its hardware. */
+  #nameBesidePi(phrase: string): Tag | undefined {
+    const match = phrase.includes('pi') || phrase.includes('rasp') ? NAME_WITH_PI.exec(phrase) : null;
+    const tag = match === null ? undefined : this.#mesh.get(match[1] ?? match[2] ?? '');
+    return tag?.kind === 'name' && tag.names.length === 1 ? tag : undefined;
   }
 
   /** "Rebooted", "stopping", "wiped". */

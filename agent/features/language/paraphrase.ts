@@ -89,6 +89,8 @@ const PARAPHRASES: readonly (readonly [RegExp, string])[] = [
   [/^((?:please )?)bring (.+?) (?:back )?online$/i, '$1start $2'],
   [/^when (?:does|will) (.+) (?:kick off|go off)(\??)$/i, 'when does $1 run next$2'],
   [/^(?:on )?(?:what|which) hardware (?:is|does) (.+) (?:running|run)(?: on)?(\??)$/i, 'where is $1 running$2'],
+  [/^why (?:is|does) (?:the )?(\w+[_.][\w.]+) (?:different|differ|not the same)(?: (?:on|for) \S+?)?(\??)$/i, 'what is the setting $1$2'],
+  [/^(?:are|is) (?:all )?(?:my |the |our )?schedules? (?:ok|okay|fine|healthy|working|running|blocked)\??$/i, 'list the schedules'],
   [/^systemctl (restart|status|stop)\b/i, '$1'],
   [/^(?:docker(?: compose)?|podman) (logs|restart|stop|images)\b/i, '$1'],
   [/^journalctl(?: -u)?\b/i, 'logs'],

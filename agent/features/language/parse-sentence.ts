@@ -46,6 +46,7 @@ export function parseSentence(utterance: Utterance, vocabularies: Vocabularies):
     throw plan;
   }
   vocabularies.rejectPrograms(plan.graph);
+  vocabularies.rejectSharedNouns(plan, utterance.words);
   return plan;
 }
 

@@ -8,6 +8,7 @@ import { membersOf } from '#agent/platform/peers/selection.ts';
 import type { AnyProgress, NameType } from '#agent/platform/vocabulary.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { correctionIn } from './correction.ts';
+import { explained } from './explain.ts';
 import { saidOf } from './fill-frame.ts';
 import { compileFrame, type Names } from './frame-words.ts';
 import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
@@ -53,7 +54,7 @@ export async function interpret(
   previous?: string,
 ): Promise<Reading> {
   const reading = await inItsTense(await readInAnyWording(sentence, mesh, features, api, previous), sentence, mesh, features, api);
-  return reading.kind === 'graph' ? readRestated(reading, sentence, mesh, features, api) : reading;
+  return reading.kind === 'graph' ? readRestated(reading, sentence, mesh, features, api) : explained(reading, sentence, mesh.lexicon);
 }
 
 /** A question in a past tense whose source knows only the present goes to a history if one fits, and is marked otherwise. */

@@ -94,7 +94,8 @@ function withChoices(rejection: Rejection, sentence: string, typos: readonly Typ
   if (typo === undefined) return result;
   const unknown = `"${typo.word.raw}" has no meaning here`;
   if (choices.size > 0) return rejection.kind === 'refused' ? { ...result, kind: 'unknown', message: unknown } : result;
-  return rejection.message === unknown ? { ...result, message: `${unknown}; did you mean "${typo.words[0] ?? ''}"?` } : result;
+  const [likely] = typo.likely;
+  return rejection.message === unknown && likely !== undefined ? { ...result, message: `${unknown}; did you mean "${likely}"?` } : result;
 }
 
 /** Undefined if the sentence cannot be split into words. */

@@ -173,6 +173,7 @@ it('runs a later step only after a workflow has succeeded, and reports the failu
     err: expect.stringContaining('later steps'),
   });
   expect(await silences()).toEqual([]);
+  expect((await robonet(['do', '--yes', 'run the tidy workflow, then run the nightly workflow'])).err).toContain('of nightly failed');
   const sentence = 'run the tidy workflow, then silence the alerts on attic and shed';
   expect((await run(sentence, await idOf(sentence))).answer).toBe('tidy has started. The later steps follow when that is done.');
   await expect.poll(silences, { timeout: 30_000 }).toEqual(['attic', 'shed']);
@@ -182,6 +183,8 @@ it('runs a later step only after a workflow has succeeded, and reports the failu
   const { id } = await client.call('workflows.run', { workflow: name! });
   const [ended] = await Array.fromAsync(client.stream('workflows.watch', { run: id, endOnly: true }));
   expect(ended).toMatchObject({ state: 'failed', steps: [{ state: 'succeeded' }, { note: expect.stringContaining('of sweep failed') }] });
+  expect((await robonet(['schedule'])).out).toContain(`${name!} ("run the sweep workflow every night at 2") on `);
+  expect((await robonet(['do', '--yes', `remove the schedule ${name!}`])).out).toContain(`${name!} is removed`);
 });
 
 it('runs the steps of a sentence in a terminal, each once the one before it is done', async () => {

@@ -43,7 +43,7 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
     });
     return isSpeakable ? [{ template, changes: !isReadOnly }] : [];
   });
-  const speakable = frames.filter(({ frame }) => frame.command === undefined && frame.restate === undefined);
+  const speakable = frames.filter(({ frame }) => frame.command === undefined && frame.restate === undefined && frame.isUnspoken !== true);
   const spoken = speakable.map((compiled) => spokenFrame(compiled, names, lists));
   const words = [...FUNCTION_WORDS, ...speakable.flatMap(({ frame, verbs }) => (verbs.size > 0 ? [] : wordsOfFrame(frame))), ...lexicon.words('questions')];
   return {

@@ -62,12 +62,12 @@ async function collect(api: ApiCaller<ClientOptions>, method: string, input: unk
 /** Resolves when the change that a call has begun is done, and throws if it fails. */
 export async function awaitChange(
   { phrase, progress }: Intent,
-  { input, output, startedAt }: { readonly input: unknown; readonly output: unknown; readonly startedAt: number },
+  { input, output, startedAt, isLast = false }: { readonly input: unknown; readonly output: unknown; readonly startedAt: number; readonly isLast?: boolean },
   api: ApiCaller,
   signal: AbortSignal,
 ): Promise<void> {
-  const stopped = (why: string): Fault =>
-    new Fault('RN-ACT-003', `"${phrase}": ${why}`, { effect: 'The later steps of the sentence did not run.', next: 'Run `robonet status`.' });
+  const effect = isLast ? 'The earlier steps of the sentence are done.' : 'The later steps of the sentence did not run.';
+  const stopped = (why: string): Fault => new Fault('RN-ACT-003', `"${phrase}": ${why}`, { effect, next: 'Run `robonet status`.' });
   for (let waitedMs = 0; progress !== undefined; waitedMs += LIMITS.stepPollMs) {
     const state = await progress(output, input, { api, startedAt });
     if (state === 'done') return;

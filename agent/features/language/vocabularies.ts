@@ -1,5 +1,6 @@
 /** Matches one clause against the vocabularies of the features, with its reading by the machines' vocabulary as a rival. Pure. */
 import { conditionsOf, type Graph, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import { phrases } from '#agent/features/queries/declarations/question.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
 import { type Said, saidOf } from './fill-frame.ts';
@@ -8,7 +9,7 @@ import { askForSlot, changeVerbsOf, isSpecific, type Match, matchesOf, planOfMat
 import { type LoadedIntent, matchIntent } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { beginsOrder, machineStages } from './machine-stages.ts';
-import { ask, attempt, ParseError, type PlanReading, type Span } from './reading.ts';
+import { ask, attempt, ParseError, partsOfPlan, type PlanReading, type Span } from './reading.ts';
 import { textOf, type Word } from './tokenize.ts';
 
 /** What the features declare, and the names that are loaded. */
@@ -106,6 +107,21 @@ export class Vocabularies {
     const whole = { start: 0, end: this.sentence.length };
     if (stepOf(graph, 'act') !== undefined) ask(`${program} runs on the mesh, so a sentence restarts all its replicas.`, whole, `restart ${program}`);
     ask(`${program} runs on the mesh, not under systemd.`, whole, `status of ${program}`, `logs of ${program}`);
+  }
+
+  /** On a mesh with volumes, "the fullest volume" is not the fullest disk. */
+  rejectSharedNouns(plan: PlanReading, words: readonly Word[]): void {
+    const parts = partsOfPlan(plan);
+    if (parts.every(({ intent }) => intent !== undefined)) return;
+    const isInCall = ({ start }: Span): boolean => parts.some(({ intent: { span } = {} }) => span !== undefined && start >= span.start && start < span.end);
+    for (const token of this.lexicon.tag(words).tokens) {
+      if (token.kind !== 'topic' || isInCall(token)) continue;
+      const noun = token.text.replace(/s$/, '');
+      const types = nameTypesOf(this.#declared.frames).filter(({ sharedNouns = '' }) => phrases(sharedNouns).includes(noun));
+      this.#require(types);
+      if (types.some((type) => (this.#declared.names.get(type)?.length ?? 0) > 0))
+        ask(`no question about the mesh's ${noun}s has all of these words.`, token, token.question);
+    }
   }
 
   #said(clause: Clause): { readonly said: Said; types?: readonly NameType[] } {

@@ -235,7 +235,10 @@ export const vocabulary: Vocabulary = {
         range: { type: 'range' },
       },
       input: ({ nodes = [], text, range }) => ({ from: range?.from, to: range?.to, nodes, text }),
-      answer: (found, { nodes, text, range }, context) => searchAnswer(found, `with "${text}"${rangeWords(range)}`, nodes, context),
+      answer: async (found, { nodes, text, range }, context) => {
+        const answer = await searchAnswer(found, `with "${text}"${rangeWords(range)}`, nodes, context);
+        return { ...answer, text: `${answer.text} The output of services was not searched; use \`robonet service logs NAME | grep TEXT\`.` };
+      },
     }),
   ],
 };

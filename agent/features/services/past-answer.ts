@@ -1,10 +1,11 @@
 /** Whether a service had trouble in a period. Pure. */
 import type { Line } from '#agent/features/logs/contract.ts';
 import { episodeWords, outagesOf } from '#agent/features/logs/timeline-answer.ts';
-import { listOf, momentWords, unknownFor } from '#agent/platform/answers.ts';
+import { listOf, mentions, momentWords, unknownFor } from '#agent/platform/answers.ts';
 import type { Answer, TimeRange } from '#agent/platform/vocabulary.ts';
 
 const EPISODES_MAX = 4;
+const EARLIER_MAX = 3;
 
 interface Background {
   /** The events before the period. */
@@ -31,8 +32,10 @@ export function pastAnswer(
     return !hasNotMoved || hosts.includes(node);
   };
   const outages = outagesOf(known, self).filter(({ node, from, to }) => (to ?? Infinity) >= range.from && mayHaveHosted(node, from));
-  const own = lines.filter(isOwn);
-  const last = own.findLast(({ level }) => level === 'warning' || level === 'error');
+  const isProblem = ({ level }: Line): boolean => level === 'warning' || level === 'error';
+  const own = lines.filter((line) => isOwn(line) || ((isProblem(line) || line.code?.startsWith('VOLUME_') === true) && mentions(line.text, name)));
+  const last = own.findLast(isProblem);
+  const others = [...new Set(own.filter(isProblem).map(({ text }) => text))].filter((text) => text !== last?.text).toReversed();
   const scope = truncated ? `since ${momentWords(lines[0]?.at ?? range.from)}, and earlier events were not read` : range.text;
   const isChange = (line: Line): boolean => line.code === 'SERVICE_CHANGED' && isOwn(line);
   const changes = [...(truncated ? [] : earlier.filter(isChange).slice(-1)), ...own.filter(isChange)];
@@ -44,6 +47,7 @@ export function pastAnswer(
     last === undefined
       ? `No ${outages.length === 0 && stop === undefined ? '' : 'other '}problem of ${name} is recorded ${scope}.`
       : `The latest problem of ${name} ${range.text} was on ${momentWords(last.at)}: ${last.text}.`,
+    ...(others.length === 0 ? [] : [`Earlier: ${listOf(others, EARLIER_MAX)}.`]),
   ];
   return { text: sentences.join(' ') + unknownFor(unreachable), rows: own.map(({ at, node, text }) => ({ time: momentWords(at), node, event: text })) };
 }

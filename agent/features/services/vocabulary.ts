@@ -8,6 +8,7 @@ import {
   ABOUT_STATE,
   type Answer,
   type AnswerContext,
+  type AnyFrame,
   commandFrame,
   EARLIER_WORDS,
   frame,
@@ -27,6 +28,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { stateWord, stoppedServices } from './state-words.ts';
+import { usageAnswer } from './usage-answer.ts';
 
 const SERVICE: NameType = {
   nouns:
@@ -34,6 +36,7 @@ const SERVICE: NameType = {
   list: async (api) => (await api.call('services.list', {})).map(({ name }) => name),
   takesPrecedence: true,
   isProgram: true,
+  sharedNouns: 'app, application',
 };
 const name = { type: SERVICE, isRequired: true } as const;
 /** Two services cannot share an address. */
@@ -185,6 +188,20 @@ async function rollout({ version }: Applied, { name }: { readonly name: string }
   return service.state === 'healthy' ? 'done' : 'running';
 }
 
+const ranking = (measure: 'memory' | 'CPU', words: string): AnyFrame =>
+  frame({
+    method: 'services.list',
+    commands: ['service list'],
+    examples: [`which app uses the most ${measure.toLowerCase()}`],
+    nouns: ['app, application, service, container', words],
+    also: 'use, using, usage, take, take up, eating, eating up, consume, consumption, hogging, hog, need',
+    precedes: SERVICE,
+    isUnspoken: true,
+    slots: { node: { type: 'node' } },
+    input: () => ({}),
+    answer: (all, { node }) => usageAnswer(all, measure, node),
+  });
+
 export const vocabulary: Vocabulary = {
   topic: 'services',
   frames: [
@@ -220,6 +237,22 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: overviewWithStopped,
     }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['what is running [on {node}]'],
+      nouns: ['=what is running, =what runs, =anything running, =what is currently running, =what is still running'],
+      precedes: SERVICE,
+      isUnspoken: true,
+      slots: { node: { type: 'node' } },
+      input: () => ({}),
+      answer: (all, slots) => {
+        const { text, ...table } = overview(all, slots);
+        return { text: `${text} For other programs, ask for the "processes" or "tasks"${slots.node === undefined ? '' : ` on ${slots.node}`}.`, ...table };
+      },
+    }),
+    ranking('memory', 'memory, ram, most memory, most ram'),
+    ranking('CPU', 'cpu, most cpu'),
     frame({
       method: 'services.list',
       commands: ['service list'],

@@ -8,6 +8,7 @@ import { describeCopies, describeLoss, describeState, lossesOf } from './describ
 const VOLUME: NameType = {
   nouns: 'volume, data, service, app, database, storage, persistent volume, data volume',
   list: async (api) => [...new Set((await api.call('volumes.list', {})).flatMap(({ service, name }) => [service, `${service}/${name}`]))],
+  sharedNouns: 'volume',
   aliases: (reference) => reference.split('/').slice(1),
 };
 const volume = { type: VOLUME, isRequired: true } as const;

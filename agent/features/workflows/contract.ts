@@ -36,6 +36,7 @@ export const workflowView = z.object({
   nextAt: z.number().nullable(),
   author: z.string().nullable().optional().describe('who saved it; null if an older agent did'),
   skipped: skippedTimes.optional().describe('times at which a trigger started no run'),
+  suspended: z.string().optional().describe('why its triggers start no run'),
 });
 export const approvalView = z.object({ run: z.string(), workflow: z.string(), step: z.string(), message: z.string() });
 export const logView = z.object({ step: z.string(), attempt: z.int(), node: z.string().nullable(), stream: z.enum(['stdout', 'stderr']), text: z.string() });

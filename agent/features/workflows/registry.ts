@@ -177,7 +177,7 @@ export class Registry {
   #view(workflow: Workflow, saved: SavedRecord): WorkflowView {
     const { skipped } = this.#repository.status.get(workflow.name) ?? {};
     const { authority, clock } = this.#platform;
-    const isSuspended = authority.rightsOf(saved.author, subjectOf(saved.version)).ended !== null;
-    return { ...describeWorkflow(workflow, saved, clock.now().wall), ...(isSuspended && { nextAt: null }), ...(skipped && { skipped }) };
+    const { ended } = authority.rightsOf(saved.author, subjectOf(saved.version));
+    return { ...describeWorkflow(workflow, saved, clock.now().wall), ...(ended !== null && { nextAt: null, suspended: ended }), ...(skipped && { skipped }) };
   }
 }

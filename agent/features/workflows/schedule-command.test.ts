@@ -33,6 +33,7 @@ async function start(): Promise<void> {
       return view(steps, said);
     },
     schedules: () => kept,
+    'workflows.list': () => ({ workflows: [], runs: [] }),
     schedule: () => ({
       schedule: kept[0]!,
       answers: [['temperature', [{ kind: 'answered', aid: 'rn1shed', name: 'shed', left: 0, rows: [{ temperature: 82 }] }]]],

@@ -6,12 +6,14 @@ import { conclusionDocument, printConclusion } from '#agent/features/plans/print
 import { graphFault } from '#agent/features/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';
+import { isScheduledSentence, nextRuns } from './next-runs.ts';
 import { installedVerbs } from './run-query.ts';
 
 const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
@@ -35,10 +37,19 @@ export function planWords(steps: Graph): string {
 }
 
 export async function listSchedules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const schedules = await clientFor(invocation).call('schedules', {}, { signal });
+  const client = clientFor(invocation);
+  const schedules = await client.call('schedules', {}, { signal });
+  const { workflows } = await client.call('workflows.list', {}, { signal }).catch((error: unknown) => {
+    // An older agent has no workflows.
+    if (isFault(error, 'RN-AGENT-008')) return { workflows: [] };
+    throw error;
+  });
+  const runs = nextRuns(workflows);
   output.document('schedules', { schedules });
-  if (schedules.length === 0) output.line('no schedules. For example: robonet do "every night run a security scan and tell me if anything is odd"');
-  else output.line(...table(schedules, output.palette.dim));
+  if (schedules.length + runs.length === 0)
+    output.line('no schedules. For example: robonet do "every night run a security scan and tell me if anything is odd"');
+  if (schedules.length > 0) output.line(...table(schedules, output.palette.dim));
+  if (runs.length > 0) output.line('Scheduled workflows, which `robonet workflow` shows and removes:', ...runs.map((run) => printable(`  ${run}`)));
 }
 
 function table(schedules: readonly ScheduleView[], dim: (text: string) => string): readonly string[] {
@@ -94,7 +105,10 @@ function lastWords(last: LastRun | null): string {
 
 async function read(invocation: Invocation, { signal }: VerbContext) {
   const client = clientFor(invocation);
-  const { schedule, answers } = await client.call('schedule', { schedule: invocation.argument(0) ?? '' }, { signal });
+  const name = invocation.argument(0) ?? '';
+  if (isScheduledSentence(name))
+    throw new Fault('RN-CLI-001', `${name} is a workflow`, { next: `Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.` });
+  const { schedule, answers } = await client.call('schedule', { schedule: name }, { signal });
   const verbs = await installedVerbs(client, schedule.steps);
   // The plugin of its query may have been removed.
   return { schedule, verbs, answers: graphFault(schedule.steps, verbs) === undefined ? answers : null };

@@ -10,12 +10,14 @@ import {
   LOG_TROUBLE,
   LOG_WORDS,
   type NameType,
+  restatedFrame,
   STATE_WORDS,
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { isScheduledSentence, nextRuns } from './next-runs.ts';
 import type { RunRecord } from './records.ts';
 import { progressOf, stateOf } from './run-text.ts';
 import { isScheduleName } from './schedule.ts';
@@ -28,19 +30,18 @@ const WORKFLOW: NameType = {
   },
   takesPrecedence: true,
 };
+/** Any other workflow is more than its schedule, so "remove the backup schedule" must not remove it. */
+const SCHEDULED: NameType = {
+  nouns: 'schedule',
+  list: async (api) => (await api.call('workflows.list', {})).workflows.map(({ name }) => name).filter(isScheduledSentence),
+  form: /^scheduled-/,
+};
 const name = { type: WORKFLOW, isRequired: true } as const;
 const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled, worked out,
         turn out, end well, fired, errored`;
 
 const TOPICS = { failed: 'fail, failure, error, broken', succeeded: 'succeed, succeeded, successful', next: 'next, scheduled' };
 const NO_RUN = { code: 'RN-WORKFLOW-002', answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }) };
-
-function nextRuns(workflows: readonly { readonly name: string; readonly nextAt: number | null }[]): readonly string[] {
-  return workflows
-    .flatMap(({ name, nextAt }) => (nextAt === null || isScheduleName(name) ? [] : [{ name, nextAt }]))
-    .toSorted((a, b) => a.nextAt - b.nextAt)
-    .map(({ name, nextAt }) => `${name} on ${momentWords(nextAt)}`);
-}
 
 function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined): boolean {
   return isWithin(startedAt, range) || (startedAt < (range?.from ?? 0) && (endedAt ?? Infinity) >= (range?.from ?? 0));
@@ -282,6 +283,15 @@ export const vocabulary: Vocabulary = {
       input: ({ name }) => ({ name }),
       answer: ({ name }) => ({ text: `${name} is removed; \`robonet workflow restore ${name}\` brings it back.` }),
     }),
+    restatedFrame({
+      method: 'workflows.remove',
+      commands: ['workflow remove'],
+      examples: ['remove the schedule {name}'],
+      verbs: 'remove, delete, get rid of, drop, cancel, stop, end',
+      nouns: ['=schedule'],
+      slots: { name: { type: SCHEDULED, isRequired: true } },
+      restate: ({ name }) => ({ sentences: () => Promise.resolve([`remove the workflow ${name}`]), ifNone: `${name} is no schedule` }),
+    }),
     frame({
       method: 'schedules',
       commands: ['schedule'],
@@ -297,7 +307,9 @@ export const vocabulary: Vocabulary = {
       answer: async (schedules, _, { api }) => {
         const { workflows } = await api.call('workflows.list', {});
         const all = [
-          ...schedules.map(({ sentence, nextAt, suspended }) => `"${sentence}" ${suspended === undefined ? `on ${momentWords(nextAt)}` : '(suspended)'}`),
+          ...schedules.map(
+            ({ sentence, nextAt, suspended }) => `"${sentence}" ${suspended === undefined ? `on ${momentWords(nextAt)}` : `(suspended: ${suspended})`}`,
+          ),
           ...nextRuns(workflows).map((run) => `the workflow ${run}`),
         ];
         return {

@@ -1,0 +1,58 @@
+/** Better reasons for some kinds of sentence that have no plan. Pure. */
+import type { Lexicon } from './lexicon.ts';
+import { utteranceOf } from './read-sentence.ts';
+import type { Rejection } from './reading.ts';
+import { textOf } from './tokenize.ts';
+
+const PERIODIC =
+  /\b(nightly|daily|weekly|hourly|schedules?|scheduled|recurring|planned|(every|each) (\d+ )?(night|morning|evening|minute|hour|week|\w*day)s?)\b/;
+const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn off|get rid of)\b/;
+const PIS = /^(r?pis?|raspis?|raspberry|raspberries)$/;
+
+/** All patterns of a reason must match. */
+const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
+  [
+    [ENDS, /\bback(ing)? ?ups?\b/, PERIODIC],
+    '`robonet store backup DIR --on NODE --off` ends a scheduled backup of the store, and `robonet schedule` lists the other schedules',
+  ],
+  [
+    [ENDS, PERIODIC],
+    'a schedule is ended by its name, which `robonet schedule` lists. Then use `robonet schedule remove ID`, or `robonet workflow remove NAME` for a workflow',
+  ],
+  [
+    [
+      /^(?!.*\bworkflow\b)(?:(?:every|each) .*|nightly |daily |weekly )?\b(back ?up|back .+ up|(make|take|run|do|schedule|set up) .*backups?)\b/,
+      /^(?!wh|how|is |are |do(es)? (i|we|the)|did )/,
+      PERIODIC,
+    ],
+    'a backup of the store has its own schedule: `robonet store backup DIR --on NODE --every 1d`',
+  ],
+  [
+    [/^(do|does|which|what|is|are|any)\b/, /\b(needs?|requires?|due|pending) (for )?(an? |to be |to )?reboot|\breboots? (is |are )?(needed|required|pending)/],
+    'no query reports whether a node needs a reboot. `robonet update-packages` says so after it has updated a node',
+  ],
+  [
+    [/\b(wear|wearing|worn|lifespan)\b/],
+    'no query measures the wear of a disk or SD card. "Any errors in the logs?" shows the read and write errors of the last hour',
+  ],
+  [
+    [/^(is|are|will|would|do|does|what)\b/, /\bif .+ (dies|fails|breaks|crashes|goes (down|offline))\b/],
+    'sentences do not predict the effect of a failure. `robonet store status` and `robonet volume list` show the copies of your data',
+  ],
+  [
+    [/^(search|grep)\b/, /\b(logs?|output)\b/],
+    "a sentence searches only the agents' logs. For a service's output, use `robonet service logs NAME | grep TEXT`",
+  ],
+];
+
+export function explained(rejection: Rejection, sentence: string, lexicon: Lexicon): Rejection {
+  const words = utteranceOf(sentence, lexicon)?.words ?? [];
+  const text = textOf(words);
+  const lacksPis = lexicon.get('pis') === undefined && lexicon.tag(words).tokens.some((token) => token.kind === 'unknown' && PIS.test(token.text));
+  const message =
+    REASONS.find(([patterns]) => patterns.every((pattern) => pattern.test(text)))?.[1] ??
+    (lacksPis && rejection.kind !== 'refused' ? 'no node reports a Raspberry Pi as its model or has "pi" in its name. Say "nodes", or name them' : undefined);
+  return message === undefined || (rejection.kind === 'unclear' && rejection.choices.length > 0)
+    ? rejection
+    : { ...rejection, message, choices: [], command: undefined };
+}
