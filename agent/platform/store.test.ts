@@ -27,6 +27,14 @@ test("typed views store values under the feature's name and skip those of anothe
   await expect(jobs.put('d', { tries: 'x' })).rejects.toThrow('invalid tries');
 });
 
+test('a cached view decodes a value once, and again after a change', async () => {
+  const jobs = one.store.at('cached/', job).cached();
+  await jobs.put('a', { tries: 1 });
+  expect(jobs.local.list('').entries[0].value).toBe(jobs.local.get('a').value);
+  await two.store.put('cached/a', { tries: 2 });
+  expect((await jobs.get('a')).value).toEqual({ tries: 2 });
+});
+
 test('a leader that throws gives up the role and runs again', async () => {
   const terms = [];
   const stop = one.leader.run('flaky', (term) => {

@@ -19,6 +19,7 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   readonly #log: Log;
   readonly #schema: z.ZodType<Value> | undefined;
   #hasWarned = false;
+  #decoded: WeakMap<Uint8Array, Value> | undefined;
 
   readonly local: LocalReads<Value> = {
     get: (key) => {
@@ -50,6 +51,12 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
    */
   at<Typed>(prefix: string, schema: z.ZodType<Typed>): FeatureStore<Typed> {
     return new FeatureStore(this.#store, this.#prefix + prefix, this.#log, schema);
+  }
+
+  /** Decodes each stored value once, for keys that loops read all the time. Readers then share the value, and must not change it. */
+  cached(): this {
+    this.#decoded ??= new WeakMap();
+    return this;
   }
 
   /** Full keys and plain bytes, within the feature's quota. */
@@ -126,7 +133,9 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
 
   #decode(entry: Entry): Entry<Value> {
     // A new view, because msgpackr attaches a DataView to what it reads.
-    return { ...entry, key: entry.key.slice(this.#prefix.length), value: this.#parse(entry.key, () => unpack(entry.value.subarray())) };
+    const value = this.#decoded?.get(entry.value) ?? this.#parse(entry.key, () => unpack(entry.value.subarray()));
+    this.#decoded?.set(entry.value, value);
+    return { ...entry, key: entry.key.slice(this.#prefix.length), value };
   }
 
   #parse(key: string, read: () => unknown): Value {

@@ -53,8 +53,8 @@ export class Records {
   readonly folders: FeatureStore<readonly DataFolder[]>;
 
   constructor(store: FeatureStore) {
-    this.definitions = store.at(KEYS.definitions, definition);
-    this.placements = store.at(KEYS.placements, placement);
+    this.definitions = store.at(KEYS.definitions, definition).cached();
+    this.placements = store.at(KEYS.placements, placement).cached();
     this.histories = store.at(KEYS.histories, z.array(change).readonly());
     this.folders = store.at('nodes/', z.array(dataFolder).readonly());
   }
@@ -117,8 +117,8 @@ export class Records {
   assignedTo(node: string): { readonly revision: number; readonly assignments: readonly Assignment[] } {
     const { entries, revision } = this.placements.local.list('');
     const assignments = entries.flatMap(({ key: name, value: { replicas, versions, authors } }) => {
-      const version = replicas.find((replica) => replica.node === node)?.version ?? '';
-      return assignment.safeParse({ name, version, spec: versions[version], author: authors[version] }).data ?? [];
+      const version = replicas.find((replica) => replica.node === node)?.version;
+      return version === undefined ? [] : (assignment.safeParse({ name, version, spec: versions[version], author: authors[version] }).data ?? []);
     });
     return { revision, assignments };
   }
