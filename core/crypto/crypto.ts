@@ -39,7 +39,7 @@ export interface CryptoPort {
   aeadKey(raw: Uint8Array): AeadKey;
   /**
    * Encrypt; returns `headroom` bytes for the caller to fill in, then ciphertext, then the 16-byte tag, in one fresh
-   * buffer. `nonce` is 12 bytes (RFC 8439).
+   * buffer, which a TCP connection may reuse once it has written it. `nonce` is 12 bytes (RFC 8439).
    */
   seal(key: AeadKey, nonce: Uint8Array, aad: Uint8Array, plaintext: Uint8Array, headroom?: number): Uint8Array;
   /** Decrypt ciphertext followed by its tag; `undefined` when the tag does not fit. */

@@ -2,7 +2,7 @@ import { createCipheriv, randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { update } from './cipher-update.ts';
 
-test.each([0, 65_536, 65_537, 200_000])('%i bytes give the same ciphertext and tag as in one piece', (length) => {
+test.each([0, 16_000, 16_001, 200_000])('%i bytes give the same ciphertext and tag as in one piece', (length) => {
   const input = randomBytes(length);
   const cipher = () => createCipheriv('chacha20-poly1305', new Uint8Array(32), new Uint8Array(12), { authTagLength: 16 });
   const [sliced, whole] = [cipher(), cipher()];

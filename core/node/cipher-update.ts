@@ -1,6 +1,7 @@
 import { freeBuffer } from './free-buffer.ts';
 
-const SLICE_BYTES = 64 * 1024;
+/** Below the size at which `malloc` may map new pages (`MALLOC_ENVIRONMENT`). */
+const SLICE_BYTES = 16_000;
 
 interface StreamCipher {
   update(data: Uint8Array): Uint8Array;

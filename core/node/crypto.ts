@@ -25,6 +25,7 @@ import type { AeadKey, CryptoPort, DhKey, Opener, Sealer, SignKey } from '#core/
 import { assert } from '#core/errors/assert.ts';
 import type { Entropy } from '#core/random/random.ts';
 import { update, updateInto } from './cipher-update.ts';
+import { takeSendBuffer } from './send-buffers.ts';
 
 const CIPHER = 'chacha20-poly1305';
 const TAG_BYTES = 16;
@@ -133,8 +134,7 @@ function prepareSeal(key: AeadKey, nonce: Uint8Array): Sealer {
   const cipher = createCipheriv(CIPHER, keyObject(key), nonce, CIPHER_OPTIONS);
   return (aad, plaintext, headroom) => {
     cipher.setAAD(aad, { plaintextLength: plaintext.length });
-    // Small buffers come from Node's pool, which suits data that is sent and released at once.
-    const sealed = Buffer.allocUnsafe(headroom + plaintext.length + TAG_BYTES);
+    const sealed = takeSendBuffer(headroom + plaintext.length + TAG_BYTES);
     for (let at = 0; at < headroom; at += 1) sealed[at] = 0;
     updateInto(cipher, plaintext, sealed, headroom);
     cipher.final();

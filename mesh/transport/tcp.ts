@@ -3,6 +3,7 @@ import { type Server, type Socket, connect, createServer, isIP } from 'node:net'
 import { Fault } from '#core/errors/fault.ts';
 import { freeBuffer } from '#core/node/free-buffer.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
+import { returnOnceSent } from '#core/node/send-buffers.ts';
 import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS, RELEASED_BYTES_MIN } from './limits.ts';
 import type { Address, CloseReason, Connection, ConnectionEvents, DialEvents, Dialling, Listener, Transport } from './transport.ts';
 
@@ -138,7 +139,7 @@ class TcpConnection implements Connection {
   }
 
   write(bytes: Uint8Array): boolean {
-    return this.#socket.writable ? this.#socket.write(bytes) : true;
+    return this.#socket.writable ? this.#socket.write(bytes, returnOnceSent(bytes)) : true;
   }
 
   release(chunk: Uint8Array): void {
