@@ -1,5 +1,5 @@
 /** A feature's SQLite database. `user_version` counts the migrations applied. */
-import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { Fault } from '#core/errors/fault.ts';
@@ -8,6 +8,8 @@ import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { type Condition, DamageError, type StateFile } from './state-file.ts';
 
 const SQLITE = { readOnly: 8, ioError: 10, corrupt: 11, full: 13, cannotOpen: 14, notADatabase: 26 } as const;
+/** SQLite maps its shared-memory file, and a write to a mapping on a full disk can end the process with SIGBUS. */
+const SHARED_MEMORY_FREE_BYTES_MIN = 16 * 1_024 * 1_024;
 
 export interface DatabaseOptions {
   /** They may only add, because a rolled-back agent opens the newer file as it is. */
@@ -79,7 +81,8 @@ export class StateDatabase extends DatabaseSync {
     const existed = existsSync(path);
     mkdirSync(dirname(path), { recursive: true, mode: STATE_FOLDER_MODE });
     try {
-      const applied = this.#connect();
+      const { bavail, bsize } = statfsSync(dirname(path));
+      const applied = this.#connect(bavail * bsize < SHARED_MEMORY_FREE_BYTES_MIN ? 'EXCLUSIVE' : 'NORMAL');
       const { migrations, skipsCheck = false, pragmas = '' } = this.#options;
       if (existed && isExpected && applied === 0 && migrations.length > 0) throw new DamageError('it is empty');
       const verdict = existed && !skipsCheck ? String(super.prepare('PRAGMA quick_check(1)').get()?.['quick_check']) : 'ok';
@@ -95,8 +98,8 @@ export class StateDatabase extends DatabaseSync {
     }
   }
 
-  /** Returns the number of migrations applied. A full disk has no room for the shared-memory file, which an exclusive lock makes unnecessary. */
-  #connect(lockingMode = 'NORMAL'): number {
+  /** Returns the number of migrations applied. An exclusive lock makes the shared-memory file unnecessary. */
+  #connect(lockingMode: 'EXCLUSIVE' | 'NORMAL'): number {
     super.open();
     try {
       super.exec(`PRAGMA locking_mode = ${lockingMode}; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON`);
