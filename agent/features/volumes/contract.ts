@@ -43,6 +43,7 @@ const report = z.object({
   snapshots,
   ageMs,
   missesHolder: z.boolean().optional(),
+  isDiskFull: z.boolean().optional(),
   /** The rest is from the holder. */
   activity: z.string().nullable(),
   failure: z.string().nullable(),

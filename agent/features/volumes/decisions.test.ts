@@ -4,7 +4,7 @@ import { chooseStandbys, chooseSuccessor } from './choices.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
-import { isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, snapshotToRestore, surplusSnapshots } from './snapshots.ts';
+import { contradictionOf, isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, snapshotToRestore, surplusSnapshots } from './snapshots.ts';
 
 function thinned(times, first = []) {
   return times.reduce((ids, at) => {
@@ -102,4 +102,10 @@ test('a restore does not pass over a period that only another node has', () => {
   expect(snapshotToRestore(own.slice(1), all, 2_000_000).id).toBe('1-2-1004');
   expect(snapshotToRestore(own, [...all, '1-99-990000'], 999_000_000).id).toBe('1-90-900000');
   expect(snapshotToRestore(own, all, 999_000)).toBeUndefined();
+});
+
+test('a snapshot that was taken after the requested time is found out by an earlier one', () => {
+  const ids = ['1-1-5000', '1-2-6000', '1-3-10', '1-4-99000', '1-5-7000'];
+  const against = (seconds) => contradictionOf(snapshotAsOf(ids, 1_000 * seconds), ids, 1_000 * seconds, 8_000_000)?.id;
+  expect([100, 5_500, 6_500, 7_500].map(against)).toEqual(['1-2-6000', undefined, undefined, undefined]);
 });

@@ -24,5 +24,5 @@ export function lossesOf({ loss, earlierLosses = [] }: Pick<VolumeSet, 'earlierL
 }
 
 export function describeLoss({ node, since, maxMs }: Loss): string {
-  return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)}`;
+  return `lost up to ${String(Math.ceil(maxMs / 1_000))} seconds of changes, those made on ${node} after ${formatTimestamp(since)} by its clock`;
 }

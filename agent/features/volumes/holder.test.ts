@@ -5,7 +5,7 @@ import { Holder } from './holder.ts';
 vi.mock('./folders.ts', () => ({ deleteFolders: vi.fn(), missingFolders: async () => [], replaceFolder: vi.fn(), unpackBeside: vi.fn() }));
 
 /** The holder `a` after a restart in epoch 2, with a valid lease. Its standby `b` has not been asked yet. */
-function restarted(own, standby) {
+function restarted(own, standby, pool = {}) {
   const record = { epoch: 2, holder: 'a', standbys: ['b'], base: '1-9-0', waitMs: 0, volumes: { data: 'replicated' } };
   const members = [{ aid: 'b', name: 'attic', liveness: 'up' }];
   const [open, start, read] = [vi.fn(async function* () {}), vi.fn(), vi.fn()];
@@ -23,7 +23,7 @@ function restarted(own, standby) {
     self: 'a',
     record,
     entry: { value: record, revision: 1 },
-    parts: { platform },
+    parts: { platform, pool },
     lease: { hasWritten: () => true, mayStart: () => true, onPromised: vi.fn() },
     copy: { snapshots: own, lives: [2], load: vi.fn(), livePath: () => '/live', snapshot },
     disk: { run: (work) => work() },
@@ -51,6 +51,13 @@ test('a holder that is ahead of its standby starts once it has compared, and sen
   expect(await holder.attach({})).toEqual({ paths: {}, fence: 'fence' });
   await holder.replicate();
   expect(open).toHaveBeenCalledOnce();
+});
+
+test('a holder whose disk is full sends what it has, and reports that it is broken', async () => {
+  const { holder, open } = restarted(['2-3-30'], ['2-3-30'], { isDiskFull: true });
+  await holder.askStandbys();
+  await expect(holder.replicate()).rejects.toThrow('is full');
+  expect([open.mock.calls.length, holder.replicator.brokenSince]).toEqual([1, expect.any(Number)]);
 });
 
 test('an import takes its snapshot and replaces the volume only with a whole archive and a quorum', async () => {

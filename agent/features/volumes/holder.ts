@@ -75,6 +75,8 @@ export class Holder {
         await this.replicator.refresh();
         this.replicator.sendAll();
         this.#requireNewest();
+        // After the transfer, so that the standby that takes over has all that could be written.
+        if (this.#set.parts.pool.isDiskFull) throw unavailable('the disk that holds volumes is full', 'Free space on it.');
       });
       this.failure = this.replicator.brokenSince = undefined;
     } catch (error) {

@@ -91,6 +91,7 @@ export class LocalVolumes {
       snapshots: set.copy.snapshots,
       ageMs: standby.ageMs,
       missesHolder: holder === undefined && standby.missesHolder,
+      isDiskFull: this.#parts.pool.isDiskFull,
       activity: holder?.activity ?? null,
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),

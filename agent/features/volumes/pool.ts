@@ -1,5 +1,5 @@
 /** Where this node keeps volumes: a folder on the data disk, and in it a btrfs file system for those that are replicated. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statfsSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -18,6 +18,7 @@ const IMAGE = 'pool.img';
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
 /** Each fsync writes several tree nodes. This is half the default, and still holds every extended attribute that ext4 can. */
 const NODE_BYTES = 8_192;
+const FULL_BYTES = 1_024 * 1_024;
 const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
 
 /** An existing image is never formatted. Prints the file system's folder in sysfs. */
@@ -91,6 +92,13 @@ export class Pool {
   /** btrfs turns read-only when its disk refuses a write. */
   get hasFailed(): boolean {
     return this.#opened !== undefined && mountState() === 'ro';
+  }
+
+  /** Other files have filled the disk. Writes to a volume then fail at random, and btrfs may stay writable. */
+  get isDiskFull(): boolean {
+    if (this.#opened === undefined || !existsSync(this.#opened)) return false;
+    const { bavail, bsize } = statfsSync(this.#opened);
+    return bavail * bsize < FULL_BYTES;
   }
 
   /** Volumes stay where they were first put, also when the node gets another data disk. */

@@ -8,7 +8,7 @@ import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { KEYS, serviceName, volumeName, volumesOfKind } from './records.ts';
-import { newestOf, parseSnapshot, snapshotToRestore } from './snapshots.ts';
+import { contradictionOf, newestOf, parseSnapshot, snapshotToRestore } from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -76,6 +76,12 @@ export class Requests {
     const all = given === undefined ? (await listSnapshots(this.#parts, found)).map(({ id }) => id) : [];
     const snapshot = given ?? snapshotToRestore(own, all, at ?? 0)?.id;
     if (snapshot === undefined) throw notFound(`no reachable node has a snapshot of ${service} that old`, `Run \`robonet volume snapshots ${service}\`.`);
+    const earlier = contradictionOf(parseSnapshot(snapshot), all, at ?? 0, this.#parts.platform.clock.now().wall);
+    if (earlier !== undefined)
+      throw refused(
+        `a clock was wrong: snapshot ${snapshot} is dated before that time, but was taken after one of ${formatTimestamp(earlier.at)}`,
+        `Choose one from \`robonet volume snapshots ${service}\`, which lists them in order, and name it with --snapshot.`,
+      );
     if (!own.includes(snapshot)) {
       const node = await this.#nodeWith(found, snapshot);
       throw refused(`snapshot ${snapshot} is only on ${node}`, `Run \`robonet volume move ${service} --to ${node}\` first, or choose another with --snapshot.`);

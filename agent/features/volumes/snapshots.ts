@@ -56,6 +56,11 @@ export function snapshotToRestore(own: readonly string[], all: readonly string[]
   return ofHolder.id === newestOf(own)?.id || best.at - ofHolder.at <= MINUTE ? ofHolder : best;
 }
 
+/** An earlier snapshot with a later time than `time`, which shows that one of the two has a wrong date. Dates after `now` are certainly wrong. */
+export function contradictionOf(chosen: Snapshot, ids: readonly string[], time: number, now: number): Snapshot | undefined {
+  return historyOf(ids).findLast((other) => compareSnapshots(other, chosen) < 0 && other.at > time + MINUTE && other.at <= now);
+}
+
 export function nextSnapshotId(ids: readonly string[], epoch: number, wall: number, label?: Label): string {
   const sequences = ids.map(parseSnapshot).map((each) => (each.epoch === epoch ? each.sequence : 0));
   return [epoch, Math.max(0, ...sequences) + 1, Math.max(0, Math.floor(wall / 1_000)), ...(label === undefined ? [] : [label])].join('-');

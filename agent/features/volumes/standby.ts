@@ -183,7 +183,7 @@ export class Standby {
     if (demand?.isRunning !== true) return undefined;
     const copyOn = async (node: string): Promise<StandbyCopy> => {
       const report = await reportOf(parts, node, service);
-      return { node, newest: newestOf(report?.snapshots ?? []), ageMs: report?.ageMs ?? null };
+      return { node, newest: newestOf(report?.snapshots ?? []), ageMs: report?.isDiskFull === true ? null : (report?.ageMs ?? null) };
     };
     return chooseSuccessor(
       record,
