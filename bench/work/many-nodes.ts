@@ -7,6 +7,7 @@ import { robonetCluster } from '#bench/membership/robonet.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
 import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
 import type { ScatterRow } from './scatter.ts';
 
 const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
@@ -24,7 +25,9 @@ const cluster = robonetCluster(`${LAB_DIRECTORY}/scatter`);
 try {
   for (const [index, port] of ports.entries()) {
     await cluster.start(port);
-    if (index > 0) await cluster.join(port);
+    const isMember = async (): Promise<boolean> => (await cluster.clientOf(port).call('status', {})).mesh !== null;
+    // A handshake can time out while all agents share this machine's processors.
+    await waitFor(`${port.name} has joined`, { withinMs: JOINED_MS_MAX }, async () => (await isMember()) || cluster.join(port).then(() => true));
     await calm();
     if ((index + 1) % 5 === 0) process.stderr.write(`scatter: ${String(index + 1)} have joined\n`);
   }
