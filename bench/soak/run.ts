@@ -20,7 +20,7 @@ export interface Soak {
 }
 
 const MEASURES = { residentMb: 'resident MB', openFiles: 'open files', stateMb: 'state MB' } as const;
-/** A measure is level if its median in the last quarter exceeds that of the third by no more than this share. */
+/** A measure is level if its median in the last quarter exceeds that of the second by no more than this share. */
 const GROWTH_MAX = 0.05;
 const FAILURES_SHOWN = 5;
 
@@ -39,8 +39,8 @@ export async function run({ brief, minutes = brief ? 1 : 120 }: SuiteOptions): P
   return { figures: soak, table: [title, ...soak.failures.slice(0, FAILURES_SHOWN), ...renderTable(columns, rows)].join('\n') };
 }
 
-function verdictOf(samples: readonly Sample[], [, , third = Number.NaN, last = Number.NaN]: readonly number[]): string {
+function verdictOf(samples: readonly Sample[], [, second = Number.NaN, , last = Number.NaN]: readonly number[]): string {
   if (new Set(samples.map(({ pid }) => pid)).size > 1) return 'the agent restarted';
-  if (Number.isNaN(third + last)) return 'too few samples';
-  return last <= third * (1 + GROWTH_MAX) ? 'level' : 'growing';
+  if (Number.isNaN(second + last)) return 'too few samples';
+  return last <= second * (1 + GROWTH_MAX) ? 'level' : 'growing';
 }
