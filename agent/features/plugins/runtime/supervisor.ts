@@ -1,4 +1,5 @@
 /** Keeps one plugin running on this node: checks it, starts it, replaces it with new versions, and restarts it after crashes. */
+import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -24,6 +25,8 @@ import { HostProcess } from './host-process.ts';
 import { Instance, isOverQuota } from './instance.ts';
 import type { Launcher } from './launcher.ts';
 import type { Runtime } from './runtime.ts';
+
+const FULL_BYTES = 1_024 * 1_024;
 
 export interface Parts {
   readonly platform: Platform;
@@ -175,9 +178,9 @@ export class Supervisor {
     if (this.#parts.platform.signal.aborted) return;
     const [now, reason] = [performance.now(), printable(text)];
     // Crashes disable a plugin on every node, so they do not count while this node's disk fails.
-    const fault = this.#parts.platform.problems().find(({ code }) => code.startsWith('STATE_DISK_'));
+    const fault = diskFaultOf(this.#parts.platform);
     if (fault !== undefined) {
-      this.#refuse(`${reason}, while ${fault.text}`);
+      this.#refuse(`${reason}, while ${fault}`);
       return this.#onChange();
     }
     this.#crashTimes = [...this.#crashTimes.filter((at) => now - at < LIMITS.crashWindowMs), now];
@@ -228,5 +231,17 @@ export class Supervisor {
   #record(code: `PLUGIN_${string}`, severity: 'info' | 'warning', text: string): void {
     this.activity.log(text);
     this.#parts.platform.node.record({ code, severity, text: `plugin ${text}`, data: { plugin: this.entry.key } });
+  }
+}
+
+/** A sandbox can fail to start on a full disk before any write of the agent has failed. */
+function diskFaultOf(platform: Platform): string | undefined {
+  const reported = platform.problems().find(({ code }) => code.startsWith('STATE_DISK_'));
+  if (reported !== undefined) return reported.text;
+  try {
+    const { bavail, bsize } = statfsSync(platform.stateDirectory);
+    return bavail * bsize < FULL_BYTES ? 'the disk is full' : undefined;
+  } catch (error) {
+    return `the disk cannot be read: ${messageOf(error)}`;
   }
 }
