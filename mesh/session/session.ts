@@ -62,7 +62,7 @@ export class Session implements SessionHandle, OpeningPort {
   /** What the peer accepts as wire payload. */
   #payloadBytesMax = PAYLOAD_BYTES_MAX_PRE_AUTH;
   #peerFrames = 0;
-  #writtenAt: Millis = -NEVER;
+  #writtenAt: Millis = Number.NEGATIVE_INFINITY;
   /** The method of the peer's previous call. */
   #method: KnownText = { text: '', bytes: new Uint8Array(0) };
 

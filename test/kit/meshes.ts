@@ -7,7 +7,7 @@ import { encodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
 import { type FoundingChoices, makeGenesis, type Mesh } from '#mesh/admission/genesis.ts';
 import { type InvitationOrder, type InvitationOutcome, makeInvitation } from '#mesh/admission/invitation.ts';
 import { Lobby } from '#mesh/admission/lobby.ts';
-import { admission, type AdmissionDecision, type Applicant, type Approach, decideAdmission } from '#mesh/admission/policy.ts';
+import { admission, type AdmissionDecision, type Applicant, type ConnectionMode, decideAdmission } from '#mesh/admission/policy.ts';
 import type { Registry } from '#mesh/admission/registry.ts';
 import type { AdmissionMode } from '#mesh/admission/roles.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
@@ -58,13 +58,13 @@ export class TestMesh {
   }
 
   /** What the voter says to a machine of this name. */
-  judge(name: string, approach: Approach, more: Partial<Applicant> = {}): AdmissionDecision {
+  judge(name: string, approach: ConnectionMode, more: Partial<Applicant> = {}): AdmissionDecision {
     const applicant: Applicant = { established: identityOf(name).established, approach, meshTag: this.mesh.tag, name, role: 'member', hardware: null, ...more };
     return decideAdmission(applicant, { registry: this.registry, lobby: this.lobby, now: this.now, levelOf: () => this.level });
   }
 
   /** Judge, sign and commit; throws where the machine is not admitted. */
-  admit(name: string, approach: Approach, more: Partial<Applicant> = {}): EntryEffect {
+  admit(name: string, approach: ConnectionMode, more: Partial<Applicant> = {}): EntryEffect {
     const decision = this.judge(name, approach, more);
     if (decision.kind !== 'admit') throw new Error(JSON.stringify(decision));
     return this.commit(this.sign(decision));
