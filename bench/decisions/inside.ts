@@ -11,7 +11,7 @@ import type { FailoverSample, System, WriteSample } from './run.ts';
 
 const IN_FLIGHT = [64, 1];
 /** Long enough for an agent to change its engine's settings, and to compile the write path. */
-const WARM_MS = 8_000;
+const WARM_MS = 15_000;
 const MEASURE_MS = 2_000;
 const IDLE_MS = 5_000;
 /** For a leader that was frozen to become a follower. */
