@@ -86,7 +86,8 @@ export class Registry {
    * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
    */
   async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean): Promise<void> {
-    const [where, known, at] = [location.parse(place), this.find(place), this.#platform.clock.now().wall];
+    const at = await this.#platform.use('status').then((status) => status.agreedWall());
+    const [where, known] = [location.parse(place), this.find(place)];
     if (outcome === undefined) {
       if (known === undefined) await this.#results.put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
     } else if ('good' in outcome) {

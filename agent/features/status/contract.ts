@@ -44,6 +44,8 @@ export interface HealthInterface {
   refresh(maxAge: MaxAge): Promise<void>;
   /** From the last answers; `checks` is by identity. */
   current(): { readonly checks: ReadonlyMap<string, Check>; readonly problems: readonly Located[] };
+  /** The wall time by the majority's clocks, for a date that other nodes will judge. Asks the members. */
+  agreedWall(): Promise<number>;
 }
 
 export const contract = {

@@ -6,6 +6,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { StatusAnswer } from './contract.ts';
 import { pairFindings, unreachedOf } from './doctor/pairs.ts';
 import { HealthChecks } from './health-checks.ts';
+import { agreedWall } from './health/clocks.ts';
 import { ownProblems } from './health/problems.ts';
 import { fitted, type HealthReport } from './health/report.ts';
 import { OfflinePorts } from './offline-ports.ts';
@@ -80,6 +81,15 @@ export function start(platform: Platform): Service<'status'> {
       current: () => {
         const current = checks.current();
         return { checks: current, problems: locateProblems(node.status(), current, Date.now()) };
+      },
+      agreedWall: async () => {
+        await checks.refresh(() => VALID_MS);
+        const current = checks.current();
+        const readings = platform.members.list().flatMap((member) => {
+          const check = current.get(member.aid);
+          return check !== undefined && 'report' in check && check.report.wall !== null ? [{ node: member, wall: check.report.wall }] : [];
+        });
+        return agreedWall(readings, clock.now().wall);
       },
     },
     rpc: {

@@ -16,6 +16,13 @@ export interface ClockReading {
   readonly wall: Millis;
 }
 
+/** What the right clocks read, or `own` if no majority shows which those are. */
+export function agreedWall(readings: readonly ClockReading[], own: Millis): Millis {
+  const wrong = new Set(clockProblems(readings).map(([node]) => node));
+  const right = readings.filter(({ node }) => !wrong.has(node));
+  return right.some(({ node }) => node.self) ? own : (right[0]?.wall ?? own);
+}
+
 export function clockProblems(readings: readonly ClockReading[]): readonly (readonly [NodeView, Problem])[] {
   const set = readings.filter(({ wall }) => wall >= EARLIEST_WALL);
   const agree = (a: ClockReading, b: ClockReading): boolean => Math.abs(a.wall - b.wall) <= TOLERANCE_MS;

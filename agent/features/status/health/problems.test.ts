@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { agreedWall } from '#agent/features/status/health/clocks.ts';
 import { ownProblems, quorumMargin } from '#agent/features/status/health/problems.ts';
 import { fitted } from '#agent/features/status/health/report.ts';
 import { verdictOf } from '#agent/features/status/health/verdict.ts';
@@ -169,6 +170,14 @@ describe('the mesh-wide list', () => {
     expect(clocks([now, now + 20 * DAY], [node, other])).toHaveLength(2);
     const unset = { ...other, conditions: [{ kind: 'clock-unsynchronised', severity: 'notice', text: '', until: null }] };
     expect(clocks([now, now + 20 * DAY], [node, unset])).toEqual(['critical b: the clock is 20 d ahead of the other nodes', 'notice b: ']);
+  });
+  it("takes the majority's time in place of a wrong clock of its own", () => {
+    const agreed = (...walls) =>
+      agreedWall(
+        walls.map((wall, index) => ({ node: [node, other, third][index], wall })),
+        walls[0],
+      );
+    expect([agreed(now - 21 * DAY, now, now), agreed(now + 5, now, now + 40 * DAY), agreed(0, now), agreed(now, now + DAY)]).toEqual([now, now + 5, now, now]);
   });
   it('does not believe a node with a wrong clock that a backup is overdue', () => {
     const problems = [{ ...failing, code: 'OVERDUE', scope: 'mesh', trustsClock: true }];
