@@ -211,6 +211,15 @@ test('an object that is too large for the disk does not keep the others out', as
     return entry.name === 'f/film' ? Promise.reject(Object.assign(new Error('EFBIG'), { code: 'EFBIG', syscall: 'write' })) : write.call(this, entry, content);
   });
   expect(await json('backup', path('fat'))).toMatchObject({ done: [{ name: 'f/photo' }], failed: [{ name: 'f/film' }] });
+  cpSync(path('fat'), path('fat-without'), { recursive: true });
+  vi.restoreAllMocks();
+  // The disk never had the file, so it has lost nothing.
+  expect(await json('backup', path('fat'))).toMatchObject({ done: [{ name: 'f/film' }], backup: { generation: 1, repaired: [] } });
+  const { version } = await a.client.call('objects.stat', { name: 'f/film' });
+  rmSync(join(path('fat'), 'data', version));
+  expect((await json('backup', path('fat'))).backup.repaired).toEqual(['f/film']);
+  await store('rm', '--purge', 'f/film');
+  expect(await json('backup', path('fat-without'))).toMatchObject({ failed: [], backup: { generation: 2, lost: [] } });
 });
 
 test('an object that is purged during a run is no failure', async () => {

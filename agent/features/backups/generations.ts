@@ -30,6 +30,8 @@ export const generationRecord = z.object({
   entries: entryList,
   /** The earlier versions that stand in for entries whose content has not been copied. */
   fallbacks: entryList,
+  /** The versions that the run could not copy. Their absence is no damage to the disk. */
+  uncopied: z.array(z.string()).optional(),
   /** Those that were created or configured over S3. */
   buckets: z.array(bucket).optional(),
   /** How long the store kept old versions, by default and in top-level folders. */

@@ -37,7 +37,7 @@ export class Inventory {
     return [...this.#files.values()].map(({ entry }) => entry);
   }
 
-  /** Whether a finished generation lists the version. */
+  /** Whether a finished generation has had the version's file. */
   isPromised(version: string): boolean {
     return this.#heads.has(this.#lastFinished.get(version) ?? 0);
   }
@@ -80,6 +80,7 @@ export class Inventory {
     // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
     for (const [version, { entry, generation: last }] of this.#files) if (last === number) this.#files.set(version, { entry, generation: 0 });
     for (const entry of [...entries, ...fallbacks]) this.#files.set(entry.version, { entry, generation: number });
-    if (isFinished) for (const { version } of [...entries, ...fallbacks]) this.#lastFinished.set(version, number);
+    const uncopied = new Set(generation.uncopied);
+    if (isFinished) for (const { version } of [...entries, ...fallbacks]) if (!uncopied.has(version)) this.#lastFinished.set(version, number);
   }
 }

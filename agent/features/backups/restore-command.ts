@@ -85,6 +85,8 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     if (would.length + report.failed.length === 0) output.note(printable(`Nothing to restore: ${checked}.`));
     return finishDryRun(context, would, 'restore', report.failed);
   }
+  if (!generation.isFinished && report.failed.length > 0)
+    output.note(printable(`For a complete generation, choose one from \`robonet store backups ${folder.path}\` with --generation.`));
   for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
   for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));
   return finish(context, report, 'restored');

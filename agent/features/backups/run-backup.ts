@@ -90,9 +90,10 @@ export class BackupRun {
     const entries = next.entries.filter(({ name }) => !purged.has(name));
     // An object that could not be read keeps its fallback.
     const missing = new Set(entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
-    const generation = { ...next, isFinished: true, entries, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
+    const uncopied = entries.flatMap(({ version }) => (present.has(version) || inventory.isPromised(version) ? [] : [version]));
+    const generation = { ...next, isFinished: true, entries, uncopied, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
     const hasNewSettings = next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
-    if (!next.isFinished || purged.size > 0 || hasNewSettings) await inventory.write(generation);
+    if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? [])) await inventory.write(generation);
     pruned.push(...(await inventory.prune(next.keep)));
     const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
     const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);

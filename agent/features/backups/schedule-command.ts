@@ -5,7 +5,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/approvals/approval.ts';
 import { counted } from '#agent/features/objects/wording.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -37,14 +37,23 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   if (node === undefined) throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
   const place = { host: node, path };
   let before = await client.call('backups.list', {});
-  const isIdle = async (): Promise<boolean> => !(await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
+  const isRunning = async (): Promise<boolean> => (await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
+  const hasEnded = async (): Promise<boolean> =>
+    !(await isRunning().catch((cause: unknown) => {
+      if (!isFault(cause, 'RN-MESH-023')) throw cause;
+      throw new Fault('RN-MESH-023', `the link to ${node} was lost during its run`, {
+        cause,
+        effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',
+        next: `Run the command again when ${node} is back; it resumes.`,
+      });
+    }));
   if (everyMs === undefined) {
     if (invocation.number('keep') !== undefined || invocation.flag('systemDisk'))
       throw new Fault('RN-CLI-001', '--keep and --system-disk change a schedule', { next: 'Add --every with its interval.' });
     // That run has listed the store already, so its result says nothing about what was stored since.
-    if (!dryRun && !(await isIdle())) {
+    if (!dryRun && (await isRunning())) {
       const note = setTimeout(() => output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)), 2 * SECOND);
-      await nextResult(client, place, before, context.signal, isIdle).finally(() => clearTimeout(note));
+      await nextResult(client, place, before, context.signal, hasEnded).finally(() => clearTimeout(note));
       before = await client.call('backups.list', {});
     }
     await client.call('backups.run', { node, path, dryRun });
@@ -66,18 +75,18 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   let result = await follow();
   if (everyMs === undefined && result === undefined) {
     output.note(printable(`waiting for ${node}; Ctrl-C leaves the run going`));
-    for (let isRunning = true; isRunning && result === undefined; result = await follow()) isRunning = !(await isIdle());
+    for (let isOver = false; !isOver && result === undefined; result = await follow()) isOver = await hasEnded();
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
-  const problem = result && problemOf(result, Date.now());
+  // The run has just ended, whatever this computer's clock says.
+  const problem = result && problemOf(result, result.lastGood?.at ?? Date.now());
   // This run clears it, and it may not have been seen.
   const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
   const found = earlier && findingOf(earlier);
   if (found !== undefined && !output.json) output.complain(printable(`an earlier run ${found}`));
   if (problem !== undefined) {
-    const { lostGenerations = 0, lostVersions = 0, vanished = 0 } = result?.lastGood ?? {};
     if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
-    if (problem.code !== 'BACKUP_DAMAGED' || lostGenerations + lostVersions + vanished > 0) return EXIT.failed;
+    if (problem.code !== 'BACKUP_DAMAGED' || (result?.lastGood?.vanished ?? 0) > 0) return EXIT.failed;
   }
   if (result === undefined && everyMs === undefined) {
     if (!output.json) output.complain(printable(`the run on ${node} ended without a result`), '  See `robonet status`, and run the backup again.');
