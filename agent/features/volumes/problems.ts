@@ -114,7 +114,7 @@ export class Problems {
     const lowBytes = Math.max(2 * space.reserveBytes, Math.min(space.totalBytes / 10, LIMITS.ampleBytes));
     if (space.freeBytes >= lowBytes) return [];
     const text = `the disk that holds volumes has only ${formatBytes(space.freeBytes)} free`;
-    const next = 'Free space on it, or move a service with `robonet volume move`.';
+    const next = 'Free space on it, or move a service with `robonet volume move SERVICE --to NODE`.';
     return [{ code: 'VOLUME_DISK_LOW', severity: space.freeBytes < Math.max(2 * space.reserveBytes, lowBytes / 2) ? 'critical' : 'warning', text, next }];
   }
 }

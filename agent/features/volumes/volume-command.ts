@@ -8,6 +8,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
 import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
 type Exit = Promise<number | undefined>;
@@ -75,8 +76,10 @@ export async function moveVolume(invocation: Invocation, context: VerbContext): 
   const to = invocation.text('to') ?? invocation.argument(1);
   if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
   const input = { ...inputOf(invocation), to, acceptLoss: invocation.flag('acceptLoss') };
-  if (!input.dryRun) output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`));
-  const result = await clientFor(invocation).call('volumes.move', input, { signal, timeoutMs: 0 });
+  const progress = setTimeout(() => output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)), SECOND);
+  const result = await clientFor(invocation)
+    .call('volumes.move', input, { signal, timeoutMs: 0 })
+    .finally(() => clearTimeout(progress));
   const loss = result.lostSince === null ? '' : `, without the changes after ${formatTimestamp(result.lostSince)}`;
   const what = printable(`${result.service} and its volumes from ${result.from} to ${result.to}${loss}`);
   const isThere = result.from === result.to;
