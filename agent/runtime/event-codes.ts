@@ -99,7 +99,7 @@ const meshEventCodes: ReadonlyMap<string, string> = new Map([
     'an entry in a stored history was edited, removed, reordered or is unreadable; the event gives the first such entry, the trust penalty and the evidence',
   ],
   ['RECORD_UNSOUND', "this node's history disagreed with a peer's and this node was at fault; the peer is not penalised"],
-  ['STATE_TAIL_REPAIRED', 'an incomplete write from a power cut was truncated; no acknowledged data was lost'],
+  ['STATE_TAIL_REPAIRED', 'an incomplete write from a power cut was truncated, or a file was restored from a copy; no acknowledged data was lost'],
   ['ROLLED_BACK', 'a machine returned with an older disk and resumed from the last common entry; it loses some trust'],
   ['BARRED_SEEN', 'a banned identity appeared on this network and was refused'],
   ['CONTEST_DETAIL', 'the hardware address of a machine with a duplicated identity is now known'],

@@ -116,6 +116,7 @@ describe('a power cut', () => {
     const device = await start('device', { stateDirectory: path });
     await device.join({ mode: 'token', token, peers: [`127.0.0.1:${founder.port}`] });
     await device.stop();
+    truncateSync(join(path, 'identity.copy'));
     renameSync(join(path, 'identity'), join(path, 'identity.other-hardware-1'));
     const again = await start('device', { stateDirectory: path, binding: soft('22') });
     expect(again.status().state).not.toBe('member');

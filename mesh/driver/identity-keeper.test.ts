@@ -81,6 +81,24 @@ describe('the identity file through a rotation', () => {
     expect(outcomes.after).toBeGreaterThan(0);
   });
 
+  it('P-7: a damaged or missing file comes back from its copy, as it was after the last change', async () => {
+    const path = folder();
+    const keeper = await keeperIn(path);
+    await keeper.rotate(keeper.identity.established, null, false);
+    const earlierCopy = fs.openSync(join(path, 'identity.copy'), 'r');
+    await keeper.letNextKeyGo(keeper.nextKey.digest, { how: 'escrowed', place: 'the laptop', at: 5 });
+    expect(new Set(fs.readFileSync(earlierCopy))).toEqual(new Set([0]));
+    fs.closeSync(earlierCopy);
+    const damages = [fs.rmSync, (file) => fs.truncateSync(file, 100), (file) => fs.writeFileSync(file, Buffer.alloc(600))];
+    for (const damage of damages)
+      for (const name of ['identity.copy', 'identity']) {
+        damage(join(path, name));
+        expect((await keeperIn(path)).nextKey).toEqual(keeper.nextKey);
+      }
+    for (const name of ['identity', 'identity.copy']) fs.truncateSync(join(path, name), 100);
+    await expect(keeperIn(path)).rejects.toMatchObject({ code: 'RN-MESH-002' });
+  });
+
   it('H-64: the next key leaves once its digest is named, the former file is overwritten, and only that key rotates', async () => {
     const path = folder();
     const keeper = await keeperIn(path);

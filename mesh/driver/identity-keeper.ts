@@ -3,19 +3,19 @@
  * it is announced.
  */
 import * as fs from 'node:fs';
-import { join } from 'node:path';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type DiskCalls, readWholeFile, replaceFile, writeAll } from '#core/node/disk.ts';
+import type { DiskCalls } from '#core/node/disk.ts';
 import type { Entropy } from '#core/random/random.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
 import { type Established, relateEstablishment } from '#mesh/hcth/establishment.ts';
-import { type Identity, identityFileBinding, type NextKeyPlace, sealIdentity, secretsOf } from '#mesh/hcth/identity-file.ts';
+import { type Identity, type NextKeyPlace, sealIdentity, secretsOf } from '#mesh/hcth/identity-file.ts';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { type NextKey, nextKeyText } from '#mesh/hcth/next-key.ts';
 import { nextKeyFault, rotateIdentity, ROTATION_RANDOM_BYTES } from '#mesh/hcth/rotate-identity.ts';
-import { type BindingSource, IDENTITY_BYTES_MAX } from './identity-store.ts';
+import { IdentityFiles, wipe } from './identity-files.ts';
+import { bindingFor, type BindingSource } from './identity-store.ts';
 
 /** Where the key of the next rotation is, as this device knows it. */
 export type NextKeyWhere =
@@ -29,7 +29,7 @@ export interface RotationDone {
 }
 
 export class IdentityKeeper {
-  readonly #path: string;
+  readonly #files: IdentityFiles;
   readonly #crypto: CryptoPort;
   readonly #entropy: Entropy;
   readonly #source: BindingSource;
@@ -44,7 +44,7 @@ export class IdentityKeeper {
     readonly identity: Identity;
     readonly calls?: DiskCalls;
   }) {
-    this.#path = join(options.folder, 'identity');
+    this.#files = new IdentityFiles(options.folder, options.calls ?? fs);
     this.#crypto = options.crypto;
     this.#entropy = options.entropy;
     this.#source = options.source;
@@ -119,15 +119,16 @@ export class IdentityKeeper {
 
   /** `former`: whether to overwrite the replaced file's contents. That is worth a write only if they hold a key that must leave the device. */
   async #store(identity: Identity, former: 'wipe former' | 'keep former'): Promise<void> {
-    const file = readWholeFile(this.#path, IDENTITY_BYTES_MAX, this.#calls);
-    const kind = file === undefined ? null : (identityFileBinding(file)?.kind ?? null);
-    const binding = typeof this.#source === 'function' ? await this.#source(kind) : this.#source;
+    const file = this.#files.read();
+    const binding = await bindingFor(this.#source, file);
     const sealed = sealIdentity(this.#crypto, secretsOf(identity), identity.established.aid, binding, this.#entropy(12));
+    this.#files.eraseCopy();
     const wiped = former === 'wipe former' ? this.#openFormer() : null;
     try {
-      replaceFile(this.#path, sealed, undefined, this.#calls);
-      this.#identity = identity;
+      this.#files.replace(sealed);
       if (wiped !== null) wipe(wiped, file?.length ?? 0, this.#calls);
+      this.#files.updateCopy(sealed);
+      this.#identity = identity;
     } finally {
       if (wiped !== null) this.#calls.closeSync(wiped);
     }
@@ -135,18 +136,12 @@ export class IdentityKeeper {
 
   #openFormer(): number | null {
     try {
-      return this.#calls.openSync(this.#path, fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW);
+      return this.#calls.openSync(this.#files.path, fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW);
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
       throw error;
     }
   }
-}
-
-/** Overwrites an unlinked file. Best effort, because an SD card may keep the old cells (docs/reference/security.md). */
-function wipe(descriptor: number, bytes: number, calls: DiskCalls): void {
-  writeAll(descriptor, new Uint8Array(bytes), calls, 0);
-  calls.fsyncSync(descriptor);
 }
 
 /** The next key's location, for a message. */

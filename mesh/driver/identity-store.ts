@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type DiskCalls, moveAside, readWholeFile, replaceFile } from '#core/node/disk.ts';
+import { type DiskCalls, moveAside } from '#core/node/disk.ts';
 import { openTwoSlot } from '#core/node/two-slot-file.ts';
 import type { Entropy } from '#core/random/random.ts';
 import { decodeBoot, makeBoot, type StartReason } from '#mesh/hcth/boot-event.ts';
@@ -17,6 +17,7 @@ import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import { decideStart, decodeIncarnation, encodeIncarnation, type SlotReading } from '#mesh/hcth/incarnation.ts';
 import { packStatement, readOwnStatements } from '#mesh/hcth/own-statements.ts';
 import type { LocalIdentity } from '#mesh/session/host.ts';
+import { IdentityFiles } from './identity-files.ts';
 import type { NodeState } from './node-state.ts';
 
 /** The binding itself, or how to get it: a machine must open an identity with the kind it was sealed with. */
@@ -28,10 +29,15 @@ export interface OpenedIdentity {
   readonly origin: 'created' | 'opened' | 'replaced';
   /** Set if the stored identity was sealed on other hardware. */
   readonly mismatch: { readonly aid: Aid; readonly changed: readonly string[] } | null;
+  /** The file was damaged or missing, and its copy has replaced it. */
+  readonly isRestored: boolean;
 }
 
-/** Bytes of an identity file: cover, facts, a sealed log of 64 events. */
-export const IDENTITY_BYTES_MAX = 49_152;
+interface Reading {
+  readonly binding: HardwareBinding;
+  readonly found: { readonly file: Uint8Array; readonly outcome: ReturnType<typeof openIdentity> } | undefined;
+}
+
 const SOFTWARE_CHARACTERS_MAX = 64;
 
 /** Open the identity of this machine, or make one. */
@@ -42,23 +48,36 @@ export async function openOrCreateIdentity(
   source: BindingSource,
   calls: DiskCalls = fs,
 ): Promise<OpenedIdentity> {
-  const path = join(folder, 'identity');
-  const file = readWholeFile(path, IDENTITY_BYTES_MAX, calls);
-  const binding = typeof source === 'function' ? await source(file === undefined ? null : (identityFileBinding(file)?.kind ?? null)) : source;
-  if (file === undefined) {
+  const files = new IdentityFiles(folder, calls);
+  const open = async (file: Uint8Array | undefined): Promise<Reading> => {
+    const binding = await bindingFor(source, file);
+    return { binding, found: file && { file, outcome: openIdentity(crypto, file, binding) } };
+  };
+  const isIntact = ({ found }: Reading): boolean => found !== undefined && found.outcome.kind !== 'corrupt';
+  const first = await open(files.read());
+  const copy = isIntact(first) ? undefined : files.readCopy();
+  const second = copy && (await open(copy));
+  const isRestored = second !== undefined && isIntact(second);
+  const { binding, found } = isRestored ? second : first;
+  if (found === undefined) {
     prepareIncarnation(folder, crypto, calls);
-    return { identity: writeNew(path, crypto, entropy, binding, calls), origin: 'created', mismatch: null };
+    files.eraseCopy();
+    return { identity: writeNew(files, crypto, entropy, binding), origin: 'created', mismatch: null, isRestored };
   }
-  const outcome = openIdentity(crypto, file, binding);
+  const { file, outcome } = found;
+  if (isRestored) files.replace(file);
   switch (outcome.kind) {
     case 'ok':
-      return { identity: outcome.identity, origin: 'opened', mismatch: null };
+      files.updateCopy(file);
+      return { identity: outcome.identity, origin: 'opened', mismatch: null, isRestored };
     case 'corrupt':
-      throw new Fault('RN-MESH-002', `${path} cannot be opened: ${outcome.why}`);
+      throw new Fault('RN-MESH-002', `${files.path} cannot be opened: ${outcome.why}`);
     case 'wrong-hardware': {
-      moveAside(path, freeName(`${path}.other-hardware`, calls), calls);
+      files.eraseCopy();
+      moveAside(files.path, freeName(`${files.path}.other-hardware`, calls), calls);
       // The incarnation counter continues, so no number is used twice whichever identity survives a power cut.
-      return { identity: writeNew(path, crypto, entropy, binding, calls), origin: 'replaced', mismatch: { aid: outcome.aid, changed: outcome.changed } };
+      const mismatch = { aid: outcome.aid, changed: outcome.changed };
+      return { identity: writeNew(files, crypto, entropy, binding), origin: 'replaced', mismatch, isRestored };
     }
   }
 }
@@ -72,16 +91,23 @@ export async function replaceIdentity(
   calls: DiskCalls = fs,
   aside: string | null = null,
 ): Promise<Identity> {
-  const path = join(folder, 'identity');
-  const file = readWholeFile(path, IDENTITY_BYTES_MAX, calls);
-  const binding = typeof source === 'function' ? await source(file === undefined ? null : (identityFileBinding(file)?.kind ?? null)) : source;
-  if (aside !== null && file !== undefined) moveAside(path, freeName(`${path}.${aside}`, calls), calls);
-  return writeNew(path, crypto, entropy, binding, calls);
+  const files = new IdentityFiles(folder, calls);
+  const file = files.read();
+  const binding = await bindingFor(source, file);
+  files.eraseCopy();
+  if (aside !== null && file !== undefined) moveAside(files.path, freeName(`${files.path}.${aside}`, calls), calls);
+  return writeNew(files, crypto, entropy, binding);
 }
 
-function writeNew(path: string, crypto: CryptoPort, entropy: Entropy, binding: HardwareBinding, calls: DiskCalls): Identity {
+export async function bindingFor(source: BindingSource, file: Uint8Array | undefined): Promise<HardwareBinding> {
+  return typeof source === 'function' ? source(file === undefined ? null : (identityFileBinding(file)?.kind ?? null)) : source;
+}
+
+function writeNew(files: IdentityFiles, crypto: CryptoPort, entropy: Entropy, binding: HardwareBinding): Identity {
   const { identity, secrets } = createIdentity(crypto, entropy(IDENTITY_RANDOM_BYTES), binding);
-  replaceFile(path, sealIdentity(crypto, secrets, identity.established.aid, binding, entropy(12)), undefined, calls);
+  const sealed = sealIdentity(crypto, secrets, identity.established.aid, binding, entropy(12));
+  files.replace(sealed);
+  files.updateCopy(sealed);
   return identity;
 }
 

@@ -74,6 +74,7 @@ export class NodeStorage {
   async openIdentity(state: NodeState): Promise<boolean> {
     const { stateDirectory, binding } = this.#env.options;
     const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, state.calls);
+    if (opened.isRestored) state.repairs.push({ code: 'STATE_TAIL_REPAIRED', text: 'the identity file was damaged or missing; it was restored from its copy' });
     this.#keep(opened.identity);
     const left = await this.#finishDeparture(state, opened.identity.established.aid);
     const before: Persist[] = [];

@@ -167,6 +167,9 @@ test('P-7 zeros in the place of contents: itself with what is gone said, or refu
   };
   await box.check(['cp', `${STATE}/identity`, KEPT]);
   await zero('identity');
+  await box.check(['robonet', 'agent', 'start']);
+  await expectBack();
+  await zero('identity', 'identity.copy');
   expect(await robonetRefused(box, ['agent'])).toMatchObject({
     code: 'RN-MESH-002',
     exit: 78,
