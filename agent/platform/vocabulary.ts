@@ -155,8 +155,8 @@ interface FrameWords {
    * belongs in a slot with `choices`.
    */
   readonly also?: string;
-  /** The answer gives the state of each thing, so the question may be negated: "which apps are not running?" */
-  readonly coversNegation?: true;
+  /** The answer gives the state of each thing, so the question may be negated: "which apps are not running?" With `nodes`, those things are the nodes. */
+  readonly coversNegation?: true | 'nodes';
   /** Wins over a query of the machines with the same words: always, or if the mesh has such names. */
   readonly precedes?: true | NameType;
   /** The answer covers the past. Without this or a time range, an answer to a question in a past tense says that the past is unknown. */

@@ -307,6 +307,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
     default:
   }
   if (!isNameType(type)) return found([slot.words.get(key)], SCORES.slot + length - 1);
+  // A service may have the name of a node.
+  if (previous === 'on' && lexicon.isName(text)) return undefined;
   const list = names.get(type);
   if (list === undefined && guessesNames === true)
     return length <= 4 && !FILLER_KEYS.question.has(key) && type.form?.test(text) !== false ? found([], SCORES.name) : undefined;
@@ -327,15 +329,20 @@ function wordAt({ text, typed, start }: Gram, at: number, { grams }: Said): Foun
   return { values: [value], next: grams.findLastIndex(([one]) => one?.start === start) + 1, score: SCORES.unlisted };
 }
 
+/** "Web 2" may be "web2" or "web-2". */
+function formOfName(name: string): string {
+  return spokenForm(name).replaceAll(/(?<=[a-z])(?=\d)/g, ' ');
+}
+
 function namesFor(gram: Gram, type: NameType, list: readonly string[]): readonly string[] | undefined {
   let index = indexes.get(list);
   if (index === undefined) {
-    const forms = list.flatMap((name) => [...new Set([name, ...(type.aliases?.(name) ?? [])].map(spokenForm))].map((form) => ({ form, name })));
+    const forms = list.flatMap((name) => [...new Set([name, ...(type.aliases?.(name) ?? [])].map(formOfName))].map((form) => ({ form, name })));
     const usable = forms.filter(({ form }) => !NOT_A_VALUE.test(form));
     index = new Map([...Map.groupBy(usable, ({ form }) => form)].map(([form, owners]) => [form, owners.map(({ name }) => name)]));
     indexes.set(list, index);
   }
-  const [said = '', typed = ''] = (gram.forms ??= [gram.text, gram.typed].map(spokenForm));
+  const [said = '', typed = ''] = (gram.forms ??= [gram.text, gram.typed].map(formOfName));
   const alike = index.get(said) ?? index.get(typed);
   if (type.isExact !== true || !/[./_:-]/.test(gram.typed)) return alike;
   const exact = alike?.filter((name) => [name, `${name}/`, ...(type.aliases?.(name) ?? [])].includes(gram.typed));

@@ -89,7 +89,7 @@ export function compileFrame(frame: AnyFrame, topic: string, progress?: AnyProgr
     const words = Object.entries(lists).flatMap(([value, list]) => [...keysOf(list)].map((key) => [key, value] as const));
     return { ...slot, name, markers: keysOf(slot.after), words: new Map(words) };
   });
-  const also = keysOf(`${frame.also ?? ''}, ${frame.coversNegation === true ? NEGATIONS : ''}`);
+  const also = keysOf(`${frame.also ?? ''}, ${frame.coversNegation === undefined ? '' : NEGATIONS}`);
   return { frame, topic, progress, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also };
 }
 

@@ -61,6 +61,16 @@ test('a mesh without Pis says so', async () => {
   expect((await interpret('how hot is the attic pi', mesh, features, namesApi)).graph[0].on).toEqual(['attic']);
 });
 
+test('a name that may be two things is asked about, unless its place tells', async () => {
+  const services = ['web', 'web2', 'web-2', 'nas'].map((name) => ({ name, spec: { replicas: 1 } }));
+  const api = { call: (method) => (method === 'services.list' ? Promise.resolve(services) : namesApi.call(method)) };
+  const read = (said) => interpret(said, { lexicon: new Lexicon({ names: ['nas', 'pi2', 'pi-2'], skills: [] }), now: NOW }, features, api);
+  expect(faultOf(await read('stop web 2')).message).toMatch(/web2.*web-2/s);
+  expect(faultOf(await read('reboot pi 2')).message).toMatch(/pi-2.*pi2/s);
+  expect((await read('reboot pi2')).graph[0].on).toEqual(['pi2']);
+  for (const name of ['web', 'nas']) expect((await read(`is ${name} running on ${name === 'web' ? 'nas' : 'pi2'}`)).graph[0].input).toEqual({ name });
+});
+
 test('a plan shows no value that was not given', async () =>
   expect(callWords((await readOnNamedMesh('silence nas alerts for 1 hour')).graph[0])).toBe('alerts silence (node: nas, forMs: 3600000)'));
 
@@ -191,6 +201,13 @@ describe('an answer', () => {
     ['which peer has the most trust', /^Trust levels, highest first: b 3/],
     ['search the logs of nas for timeout', /^It is unknown what happened on nas, where the log is turned off/],
   ])('to "%s" begins with what was asked', async (said, lead) => expect(await answerTo(said, sources)).toMatch(lead));
+
+  test('to a negated question lists what is lacking', async () => {
+    const on = (name, state) => ({ name, replicas: [{ node: 'nas', state }] });
+    const outputs = { 'services.list': [on('web', 'healthy'), on('mqtt', 'failing'), { name: 'wiki', replicas: [] }], 'services.history': [] };
+    expect(await answerTo('which services are not on nas', outputs)).toBe('Mesh services that are not running on nas: mqtt (failing) and wiki.');
+    expect(await answerTo('which nodes do not run web', outputs)).toBe('Nodes that are not running web: laptop, pi-attic and pi-kitchen.');
+  });
 
   test('about failures reads each feature', async () => {
     expect((await readFailures({ range: rangeOf('today', NOW) }, features, { call: async (method) => sources[method] })).toSorted()).toEqual([

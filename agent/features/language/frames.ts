@@ -33,6 +33,8 @@ const OTHER_VERBS =
 /** Orders whose verb usually asks: "get the blog running again". */
 const RESULT_WANTED =
   /^get (?!me |us |an? |(the )?(list|status|state) ).*\b(running|going|working|started|online|up|up to date|back)( again)?$|^do an? (\w+ )?backup\b(?! check| status)/;
+const YES_OR_NO = /^(?!.*\b(any|anything|anywhere)\b)(is|are|was|were|does|do|did|has|have|can)\b|\b(why|how come)\b/;
+const ASKS_FOR_NODES = /\bwhere\b|\b(nodes|machines|hosts|pis|boxes)\b|\b(which|what|any) (node|machine|host|pi|box)\b/;
 /** An order that fits almost as well as the best reading is asked about. */
 const CLOSE_SCORES = 1;
 const verbSets = new WeakMap<readonly CompiledFrame[], ReadonlySet<string>>();
@@ -48,9 +50,17 @@ export function matchesOf(said: Said, frames: readonly CompiledFrame[], options:
   return known.candidates
     .flatMap(({ compiled, secondPart }) => {
       const filling = fillFrame({ names, guessesNames, allowsMissingSlots, changes: known.changes, compiled, secondPart, said });
-      return filling === undefined ? [] : [{ ...filling, compiled }];
+      return filling === undefined || asksForComplement(said, compiled, filling.fills) ? [] : [{ ...filling, compiled }];
     })
     .sort((a, b) => b.score - a.score);
+}
+
+/** The state of each thing answers "which apps are not running?", but not "which apps are not running on nas?" or "where is web not running?" */
+function asksForComplement({ utterance: { words } }: Said, { frame }: CompiledFrame, fills: readonly Fill[]): boolean {
+  const negation = words.find(({ text }) => /^(not|no|without)$/.test(text));
+  const text = textOf(words);
+  if (frame.coversNegation === undefined || negation === undefined || YES_OR_NO.test(text)) return false;
+  return fills.some(({ slot, start = 0 }) => slot.type !== 'range' && start > negation.end) || (frame.coversNegation !== 'nodes' && ASKS_FOR_NODES.test(text));
 }
 
 /** The verbs of the frames that never ask for something. */

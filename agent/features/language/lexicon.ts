@@ -85,11 +85,13 @@ export class Lexicon {
     builtInEntries.set(verbs, this.#base);
     this.#addNameParts(pis);
     for (const skill of this.skills) this.#addSkill(skill);
-    for (const name of this.names) {
+    const forms = this.names.flatMap((name) => {
       const parts = partsOf(name);
       const spoken = [parts.join(' '), parts.join(''), parts.join('-'), parts.join('_'), parts.toReversed().join(' '), parts.join(' ').replace(/\b1\b/, 'one')];
-      this.#add({ kind: 'name', names: [name] }, parts.length > 1 ? spoken : []);
-    }
+      return parts.length > 1 ? [...new Set(spoken)].map((form) => ({ form, name })) : [];
+    });
+    for (const [form, owners] of Map.groupBy(forms, (one) => one.form))
+      this.#add({ kind: owners.length === 1 ? 'name' : 'ambiguous', names: owners.map(({ name }) => name) }, [form]);
     for (const name of this.names) this.#add({ kind: 'name', names: [name] }, [name.toLowerCase()], true);
   }
 
@@ -162,7 +164,10 @@ export class Lexicon {
     for (const phrase of spoken) {
       const parts = phrase.split(' ');
       const isNameOfParts =
-        tag.kind === 'name' && parts.length > 1 && !this.#base.has(phrase) && parts.some((part) => HOST_NAMES.has(part) || /^(node|host)$/.test(part));
+        (tag.kind === 'name' || tag.kind === 'ambiguous') &&
+        parts.length > 1 &&
+        !this.#base.has(phrase) &&
+        parts.some((part) => HOST_NAMES.has(part) || /^(node|host)$/.test(part));
       if (isNameOfParts || !parts.every(isTaken)) this.#mesh.set(phrase, tag);
     }
   }

@@ -175,5 +175,6 @@ function programsIn(graph: Graph): readonly string[] {
 
 /** Whether a word of this plan could be the name of something in the mesh instead. */
 function mayHideName({ words }: Clause, graph: Graph): boolean {
-  return programsIn(graph).length > 0 || (stepOf(graph, 'act')?.action === 'reboot' && words.some(({ text }) => /^(restart|bounce)/.test(text)));
+  const isOnNode = (stepOf(graph, 'query')?.on.length ?? 0) > 1 && words.some(({ text }) => text === 'on');
+  return isOnNode || programsIn(graph).length > 0 || (stepOf(graph, 'act')?.action === 'reboot' && words.some(({ text }) => /^(restart|bounce)/.test(text)));
 }

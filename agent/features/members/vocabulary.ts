@@ -26,7 +26,7 @@ export const vocabulary: Vocabulary = {
       commands: ['trust'],
       examples: ['(list|show) the trust levels'],
       nouns: ['trust, untrusted'],
-      coversNegation: true,
+      coversNegation: 'nodes',
       also: 'score, level, rating, low, peer, member, fully',
       slots: { first: { type: { choices: { lowest: 'lowest, least', highest: 'highest, most' } } } },
       input: () => ({}),

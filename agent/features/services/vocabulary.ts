@@ -25,6 +25,7 @@ import {
   type Vocabulary,
 } from '#agent/platform/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { nodesWithout, servicesNotOn } from './absence-answer.ts';
 import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
 import { pastAnswer } from './past-answer.ts';
 import { stateWord, stoppedServices } from './state-words.ts';
@@ -250,6 +251,30 @@ export const vocabulary: Vocabulary = {
         const { text, ...table } = overview(all, slots);
         return { text: `${text} For other programs, ask for the "processes" or "tasks"${slots.node === undefined ? '' : ` on ${slots.node}`}.`, ...table };
       },
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['which services are not running on {node}'],
+      nouns: ['service, mesh service, app, application, what', 'not running on, not run on, not on, not deployed on, not hosted on'],
+      precedes: SERVICE,
+      isUnspoken: true,
+      slots: { node: { type: 'node', isRequired: true, after: 'on' } },
+      input: () => ({}),
+      answer: async (all, { node }, { api }) => servicesNotOn(node, all, await STOPPED.list(api)),
+    }),
+    frame({
+      method: 'services.list',
+      commands: ['service list'],
+      examples: ['which nodes are not running {name}'],
+      nouns: [
+        'which node, what node, which machine, what machine, which host, which pi, what pi, where',
+        'not running, not run, not hosting, not host, not have, not deployed',
+      ],
+      isUnspoken: true,
+      slots: { name },
+      input: ({ name }) => ({ name }),
+      answer: ([service], { name }, { members }) => (service === undefined ? { text: `${name} is gone.` } : nodesWithout(service, members)),
     }),
     ranking('memory', 'memory, ram, most memory, most ram'),
     ranking('CPU', 'cpu, most cpu'),

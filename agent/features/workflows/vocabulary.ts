@@ -40,7 +40,12 @@ const name = { type: WORKFLOW, isRequired: true } as const;
 const OUTCOME = `${STATE_WORDS}, run, ran, finish, succeed, success, successful, successfully, complete, done, work, go, went, result, outcome, pass, happen, cancelled, worked out,
         turn out, end well, fired, errored`;
 
-const TOPICS = { failed: 'fail, failure, error, broken', succeeded: 'succeed, succeeded, successful', next: 'next, scheduled' };
+const TOPICS = {
+  failed: 'fail, failure, error, broken, not succeed, not successful',
+  unfailed: 'not fail, no failure, without failure',
+  succeeded: 'succeed, succeeded, successful',
+  next: 'next, scheduled',
+};
 const NO_RUN = { code: 'RN-WORKFLOW-002', answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }) };
 
 function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined): boolean {
@@ -90,8 +95,12 @@ export const vocabulary: Vocabulary = {
         const notes = [...(idle.length === 0 ? [] : [`No recorded run${rangeWords(range)}: ${listOf(idle)}.`]), ...droppedRuns(all, range)];
         const namesOf = (some: readonly RunRecord[], state: RunRecord['state']): string =>
           listOf([...new Set(some.filter((run) => run.state === state).map(({ workflow }) => workflow))]) || 'none';
+        const unfailed = [...Map.groupBy(runs, ({ workflow }) => workflow)].flatMap(([name, own]) =>
+          own.some(({ state }) => state === 'failed') ? [] : [name],
+        );
         const parts = {
           failed: `Failed${rangeWords(range) || ' recently'}: ${namesOf(runs, 'failed')}.`,
+          unfailed: `Ran without a failure${rangeWords(range) || ' recently'}: ${listOf(unfailed) || 'none'}.`,
           succeeded: `Succeeded${rangeWords(range) || ' recently'}: ${namesOf(runs, 'succeeded')}.`,
           next: `Next runs: ${listOf(nextRuns(workflows)) || 'none'}.`,
         };
@@ -314,11 +323,14 @@ export const vocabulary: Vocabulary = {
         ];
         return {
           text: `${listing('schedule', all)} Scheduled backups are not counted; \`robonet store backups\` lists them.`,
-          rows: schedules.map(({ id, sentence, nextAt, suspended }) => ({
-            schedule: id.slice(0, 8),
-            sentence,
-            next: suspended === undefined ? momentWords(nextAt) : 'suspended',
-          })),
+          rows: [
+            ...schedules.map(({ id, sentence, nextAt, suspended }) => ({
+              schedule: id.slice(0, 8),
+              sentence,
+              next: suspended === undefined ? momentWords(nextAt) : 'suspended',
+            })),
+            ...nextRuns(workflows).map((next) => ({ schedule: 'workflow', sentence: null, next })),
+          ],
         };
       },
     }),
