@@ -79,7 +79,7 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   // The run has just ended, whatever this computer's clock says.
-  const problem = result && problemOf(result, result.lastGood?.at ?? Date.now());
+  const problem = result && problemOf(result, (result.lastFailure ?? result.lastGood)?.at ?? Date.now());
   // This run clears it, and it may not have been seen.
   const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
   const found = earlier && findingOf(earlier);
