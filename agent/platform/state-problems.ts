@@ -18,7 +18,12 @@ export function lossProblem({ feature, name, kind, isRebuilding }: Loss, nodeNam
   const found = `the file ${name} of ${feature} was ${kind === 'absent' ? 'missing' : `damaged, and is kept as ${name}.damaged-N`}`;
   const common = { severity: 'warning', subject: `${feature}/${name}` } as const;
   if (isRebuilding)
-    return { ...common, code: 'STATE_REBUILDING', text: `${found}; it is being rebuilt`, next: 'Keep the other nodes online. This clears by itself.' };
+    return {
+      ...common,
+      code: 'STATE_REBUILDING',
+      text: `${found}; it is being rebuilt`,
+      next: 'Keep the other nodes online. This clears by itself if one of them has the data.',
+    };
   const advice = name.includes('endpoint') ? ENDPOINT_ADVICE : (ADVICE[common.subject] ?? ADVICE[feature]);
   const [lost, next] = advice ?? ['what only that file held', 'Check the disk if this recurs.'];
   return {

@@ -6,7 +6,7 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 import { errors } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
-import { DISK_STATES, REQUESTS } from './engine/protocol.ts';
+import { DISK_STATES, shortage, REQUESTS } from './engine/protocol.ts';
 
 const prefix = z
   .string()
@@ -78,6 +78,7 @@ const nodeStatus = z.strictObject({
   usedBytes: count,
   unreferencedBytes: count.describe('the part of usedBytes that no known object uses'),
   freeBytes: count.describe('that the store may still use'),
+  shortage: shortage.optional().describe('present if the node is full'),
   writtenTodayBytes: count,
   dailyBytesMax: count.nullable(),
   damaged: count.describe('damaged copies found on this disk so far'),

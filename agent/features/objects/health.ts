@@ -53,7 +53,7 @@ export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
   return cached;
 }
 
-function spaceAdvice({ oldVersions, purged, uploads }: Freeable, unreferencedBytes: number): string {
+function spaceAdvice({ oldVersions, purged, uploads }: Freeable, { name, usedBytes, unreferencedBytes, shortage }: NodeStatus): string {
   const sizes = {
     '`robonet store prune --old-versions`': oldVersions.bytes,
     '`robonet store prune --purged`': purged.bytes,
@@ -61,8 +61,10 @@ function spaceAdvice({ oldVersions, purged, uploads }: Freeable, unreferencedByt
     '`robonet store prune --unreferenced`': unreferencedBytes,
   };
   const [command, bytes] = Object.entries(sizes).reduce((largest, each) => (each[1] > largest[1] ? each : largest));
+  if (shortage?.isAtCapacity === false && shortage.otherBytes > usedBytes && bytes < shortage.bytes)
+    return `Free at least ${formatBytes(shortage.bytes)} of other files on that disk of ${name}, or move its store with \`robonet store disk FOLDER\` there.`;
   const cure = bytes === 0 ? 'delete objects and prune their old versions' : `free the most with ${command}`;
-  return `See what uses the space with \`robonet store status\`, and ${cure}; or add a node or a disk.`;
+  return `See what uses the space with \`robonet store status\`, and ${cure}; or ${shortage?.isAtCapacity === true ? 'raise that setting' : 'add a node or a disk'}.`;
 }
 
 export function statusOf(node: Unlocked): BasicStatus {
@@ -93,14 +95,15 @@ export function statusOf(node: Unlocked): BasicStatus {
         const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } = report ?? NO_REPORT;
         const state = absentSince !== null || report === undefined ? 'offline' : isDraining ? 'draining' : report.state;
         const [complete, unreferencedBytes] = [(report?.index ?? 'complete') === 'complete', report?.unreferencedBytes ?? 0];
-        return { aid: id, name, state, complete, unreferencedBytes, hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt };
+        const space = { usedBytes, freeBytes, ...(report?.shortage && { shortage: report.shortage }) };
+        return { aid: id, name, state, complete, unreferencedBytes, hasKey, disk, ...space, writtenTodayBytes, dailyBytesMax, damaged, damagedAt };
       })
       .sort((a, b) => a.name.localeCompare(b.name)),
   };
 }
 
 export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus, now: number, freeable: () => Freeable): Problem[] {
-  const problems = nodes.flatMap((node) => diskProblems(node, now, () => spaceAdvice(freeable(), node.unreferencedBytes)));
+  const problems = nodes.flatMap((node) => diskProblems(node, now, () => spaceAdvice(freeable(), node)));
   if (unavailable > 0)
     problems.push({
       code: 'OBJECT_REDUNDANCY',
@@ -150,11 +153,18 @@ export function indexProblem(waitingFor: readonly string[], isWorking: boolean):
   return { code: 'OBJECT_INDEX', severity: 'critical', text: `${text}; no node has a complete copy`, next };
 }
 
-function diskProblems({ name, state, disk, dailyBytesMax, damaged, damagedAt }: NodeStatus, now: number, advice: () => string): Problem[] {
+function whyFull({ disk, usedBytes, shortage }: NodeStatus): string {
+  if (shortage === undefined) return '';
+  if (shortage.isAtCapacity) return `: its ${formatBytes(usedBytes)} have reached the setting objects.capacity`;
+  return `: ${disk} has ${formatBytes(usedBytes)}, and its disk ${formatBytes(shortage.otherBytes)} of other files`;
+}
+
+function diskProblems(node: NodeStatus, now: number, advice: () => string): Problem[] {
+  const { name, state, disk, dailyBytesMax, damaged, damagedAt } = node;
   const problems: Problem[] = [];
   const add = (severity: Problem['severity'], text: string, next: string): number =>
     problems.push({ code: 'OBJECT_DISK', subject: name, severity, text, next });
-  if (state === 'full' || state === 'overfull') add('warning', `${name} is full and takes no more stored data`, advice());
+  if (state === 'full' || state === 'overfull') add('warning', `${name} is full and takes no more stored data${whyFull(node)}`, advice());
   if (state === 'read-only') add('warning', `${name} cannot write to ${disk}; its data is copied to other nodes`, 'Check or replace the disk.');
   if (state === 'budget')
     add(

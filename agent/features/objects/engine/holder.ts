@@ -56,10 +56,15 @@ export class Holder {
     const room = (capacityBytes ?? Number.POSITIVE_INFINITY) - this.#usedBytes;
     const writtenTodayBytes = this.#writtenToday();
     const needed = this.#reservedBytes + 2 * chunkBytes;
+    const shortage = {
+      bytes: Math.ceil(needed - Math.min(freeBytes - reserve, room)),
+      isAtCapacity: room < freeBytes - reserve,
+      otherBytes: Math.max(0, Math.floor(totalBytes - freeBytes - this.#usedBytes)),
+    };
     const state = (): Report['state'] => {
       if (isReadOnly || this.#env.elapsed() - this.#database.failedAt < FAILURE_MS) return 'read-only';
       if (freeBytes < reserve / 2 || room < 0) return 'overfull';
-      if (Math.min(freeBytes - reserve, room) < needed) return 'full';
+      if (shortage.bytes > 0) return 'full';
       return dailyBytesMax !== null && writtenTodayBytes + needed > dailyBytesMax ? 'budget' : 'ok';
     };
     return {
@@ -69,6 +74,7 @@ export class Holder {
       freeBytes: Math.max(0, Math.floor(Math.min(freeBytes - reserve, room))),
       usedBytes: this.#usedBytes,
       unreferencedBytes: this.#unreferencedBytes,
+      ...(shortage.bytes > 0 && { shortage }),
       writtenTodayBytes,
       dailyBytesMax,
       damaged: this.#damage.count,

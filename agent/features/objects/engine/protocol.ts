@@ -32,6 +32,13 @@ export const DISK_STATES = ['ok', 'full', 'overfull', 'budget', 'read-only'] as 
 const INDEX_STATES = ['complete', 'rebuilding', 'partial'] as const;
 export type IndexState = (typeof INDEX_STATES)[number];
 
+/** Why a node is full. */
+export const shortage = z.object({
+  bytes: count.describe('what has to be freed before the node takes data again'),
+  isAtCapacity: z.boolean().describe('the limit is the setting objects.capacity, not the disk'),
+  otherBytes: count.describe('the other files on that disk'),
+});
+
 /** Earlier releases do not send the optional fields. */
 export const report = z.object({
   /** Changes when the node's database is created anew. */
@@ -49,6 +56,7 @@ export const report = z.object({
   index: z.enum(INDEX_STATES).optional(),
   /** Part of `usedBytes`: chunk files that no known record uses. */
   unreferencedBytes: count.optional(),
+  shortage: shortage.optional(),
   /** The ids of the keys that it has. */
   keys: z.array(z.string()).optional(),
   /** Its wall clock. */
