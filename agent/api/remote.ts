@@ -68,7 +68,8 @@ async function reachAny({ name, meshId, members }: MeshContext, signer: Signer):
   };
   const firstOf = (addresses: readonly Address[]): Promise<Login | undefined> => Promise.any(addresses.map(attempt)).catch(() => undefined);
   const refusal = (): Fault | undefined => [...failures.values()].filter((error) => isFault(error)).find(({ code }) => code !== 'RN-MESH-132');
-  let reached = await firstOf(members.flatMap(({ address }) => parseAddress(address ?? '', MESH_PORT) ?? []));
+  const preferred = members.toSorted((a, b) => Number(a.mayStartWork === false) - Number(b.mayStartWork === false));
+  let reached = await firstOf(preferred.flatMap(({ address }) => parseAddress(address ?? '', MESH_PORT) ?? []));
   const isOnLan = members.some(({ address }) => address !== null && !address.startsWith('127.'));
   if (reached === undefined && isOnLan && refusal() === undefined)
     reached = await firstOf((await discover(meshId)).filter((found) => !failures.has(addressText(found))));

@@ -11,7 +11,13 @@ import { asInvokingUser, CONTEXTS_FILE, type Environment } from './user-folder.t
 /** The name of this computer's own agent. */
 export const LOCAL_CONTEXT = 'local';
 
-export const knownMember = z.object({ aid: z.string(), name: z.string(), address: z.string().nullable(), establishment: z.string().nullable() });
+export const knownMember = z.object({
+  aid: z.string(),
+  name: z.string(),
+  address: z.string().nullable(),
+  establishment: z.string().nullable(),
+  mayStartWork: z.boolean().optional(),
+});
 const context = z.looseObject({ name: z.string(), meshId: z.string(), members: z.array(knownMember) });
 const file = z.looseObject({ current: z.string().nullable(), contexts: z.array(context) });
 

@@ -67,9 +67,9 @@ export class OperatorGateway {
     const members = nodes
       .toSorted((a, b) => Number(b.self) - Number(a.self) || Number(b.liveness === 'up') - Number(a.liveness === 'up'))
       .slice(0, LIMITS.membersMax)
-      .map(({ aid, name, address }): KnownMember => {
+      .map(({ aid, name, address, access }): KnownMember => {
         const member = swarm.ledger?.registry.members.get(aid);
-        return { aid, name, address, establishment: member === undefined ? null : hex(member.establishment) };
+        return { aid, name, address, establishment: member === undefined ? null : hex(member.establishment), mayStartWork: access?.rights.work };
       });
     authenticated();
     reply({ mesh: { id: mesh.id, name: mesh.name }, operator: { name: operator.name, role: operator.role }, members });

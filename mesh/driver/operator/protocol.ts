@@ -20,4 +20,6 @@ export interface KnownMember {
   readonly address: string | null;
   /** Digest of its latest key rotation, in hexadecimal. Older keys are refused. */
   readonly establishment: string | null;
+  /** False for a member that is not verified, which can carry few commands. Earlier releases do not send it. */
+  readonly mayStartWork?: boolean | undefined;
 }
