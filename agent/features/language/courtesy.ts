@@ -14,7 +14,7 @@ const REQUESTS =
   `(?:can|could|would|will) you(?: be so kind as to| be able to| mind| possibly| maybe)?|do you (?:mind|think you (?:can|could))|any chance you (?:can|could)
   |(?:i|we) (?:would |really |just )?(?:like|love|want|need)(?: you)?(?: to)?|(?:me )?(?:want|need)(?: you)? to|(?:me )?want|need(?= (?:reboot|restart|shut|know|see))|mind|i would (?:really |greatly )?(?:appreciate(?: it)?|be (?:very |most )?(?:grateful|happy|glad)|love it)(?: if you(?: could| would)?| for)?
   |it would be (?:great|nice|good|helpful|lovely|awesome) if you(?: could| would)?|i (?:was wondering|wonder) if you(?: could| would| can)?|would it be possible (?:for you )?to
-  |lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
+  |lets|(?:it is )?time to|try(?: to|(?= \\w+ing )|(?!.* again))|just|now|first(?! (?:\\d+|few|one|lines?|entry|entries|error|(?:run|backup|snapshot) of|version|time)\\b)|then|also|next(?! run of| backup| scheduled)|finally|afterwards|after that|(?:when|once) (?:that is|it is|you are) (?:done|finished)`.replaceAll(
     /\n */g,
     '',
   );

@@ -93,6 +93,9 @@ function findNodeSet(clause: Clause, vocabularies: Vocabularies, isFirst: boolea
     const at = clause.words.findIndex(({ start }) => start >= span.start);
     const call = callOf({ ...clause, words: clause.words.toSpliced(at, words.length, { ...span, text: name, raw: name }) }, vocabularies);
     if (call === undefined || !takesSeveralAt(call, span.start)) continue;
+    // "What is on nas but not on attic" compares the two.
+    if (!changesSomething(call) && run[0]?.kind === 'name' && run[0].names.length === 1 && has(run, 'except', 'but'))
+      ask('no question compares two nodes. Ask about each.');
     // "Everything except nas" may mean other things than nodes.
     if (changesSomething(call) && run[0]?.text === 'everything') ask('which nodes?', run[0], 'all nodes');
     if (isMeasured(selection) && (!isFirst || clause.time !== undefined)) ask('which nodes? Others may match by then, so name them.');
