@@ -80,6 +80,25 @@ test('what a broken stream has left is deleted, and no link in it is followed', 
   await replicated(standby, 'grep two note');
 }, 200_000);
 
+test('a damaged copy is found once a read fails, and is replaced after the printed move', async () => {
+  const [holder, standby] = await holderAndStandby();
+  await sh(`yes damage-here | head -c 64K >${DATA}/marked || true`, holder);
+  await replicated(standby, 'test $(stat -c %s marked) = 65536');
+  await sh(
+    `image=$(echo /mnt/usb/robonet/*/volumes/data/pool.img); at=$(grep -abom1 damage-here $image | head -1 | cut -d: -f1)
+    printf XXXX | dd of=$image bs=1 seek=$at conv=notrunc,fsync; ! dd if=${DATA}/marked of=/dev/null bs=4K iflag=direct
+    dd if=${DATA}/marked iflag=nocache count=0`,
+    holder,
+  );
+  await reported(`${holder}: its copy of db.s volumes is damaged: .data/marked`);
+  expect(await sh('robonet volume list')).toContain('damaged');
+  await sh(`$({ robonet status || true; } | grep -o 'robonet volume move db --to ${standby}')`);
+  await replicated(holder, 'dd if=marked of=/dev/null bs=4K iflag=direct');
+  await eventually('! { robonet status; robonet volume list; } | grep damaged');
+  await sh(`grep -c damage-here ${DATA}/marked; rm ${DATA}/marked`, standby);
+  await replicated(holder, 'test ! -e marked');
+}, 400_000);
+
 test('a full standby refuses snapshots and says so, and catches up when it has room', async () => {
   const [holder, standby] = await holderAndStandby();
   lan.host(standby).ext4.fillUp();

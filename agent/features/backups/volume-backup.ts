@@ -82,7 +82,7 @@ export class VolumeBackup {
         const error = diskFault(cause, folder.path);
         const next = isFault(error, 'RN-BACKUP-002')
           ? error.next
-          : `Check \`robonet volume show ${service}\`. A local volume must not change while it is copied.`;
+          : `Check \`robonet volume show ${service}\` and \`robonet status\`.${own.some(({ kind }) => kind === 'local') ? ' A local volume must not change while it is copied.' : ''}`;
         failed.push({ name: service, cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`, next });
       }
     }

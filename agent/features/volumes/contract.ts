@@ -18,10 +18,12 @@ export const volumeView = z.object({
   name: volumeName,
   kind: volumeKind,
   holder: z.string(),
-  state: z.enum(['ready', 'moving', 'waiting']),
+  state: z.enum(['ready', 'moving', 'waiting', 'damaged']),
   detail: z.string().nullable(),
   pinned: z.string().nullable().describe('why the service cannot fail over'),
-  copies: z.array(z.object({ node: z.string(), isOnline: z.boolean(), ageMs, snapshotAt: z.number().nullable() })).describe('the standbys'),
+  copies: z
+    .array(z.object({ node: z.string(), isOnline: z.boolean(), ageMs, snapshotAt: z.number().nullable(), isDamaged: z.boolean().optional() }))
+    .describe('the standbys'),
   loss: loss.nullable().describe('changes that the last failover lost'),
   earlierLosses: z.array(loss).describe('the same for earlier failovers that were not dismissed, oldest first'),
 });
@@ -44,6 +46,8 @@ const report = z.object({
   ageMs,
   missesHolder: z.boolean().optional(),
   isDiskFull: z.boolean().optional(),
+  damage: z.string().optional(),
+  wall: z.number().optional(),
   /** The rest is from the holder. */
   activity: z.string().nullable(),
   failure: z.string().nullable(),
@@ -158,7 +162,7 @@ export const contract = {
       summary: "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
       access: 'member',
       input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs, wall, isBroken: z.boolean() }),
-      output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable(), failure: z.string().nullable() }),
+      output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable(), failure: z.string().nullable(), wall: z.number().optional() }),
     },
     'volumes.swap': {
       summary: "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
@@ -214,6 +218,7 @@ export const contract = {
     VOLUME_LEASE_ENDED: 'a service was killed, because its node was cut off or too slow to renew the lease of its volumes',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
+    VOLUME_DAMAGED: "files in a node's copy of a volume fail their checksums",
     VOLUME_LAGGING: "a standby's copy of a volume is out of date",
     VOLUME_UNPROTECTED: 'a volume has no standby, although it has not opted out of copies',
     VOLUME_DISK_LOW: 'the disk that holds volumes is nearly full',

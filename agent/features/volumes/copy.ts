@@ -7,7 +7,7 @@ import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/worklo
 import { STAGING } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { POOL, type Pool } from './pool.ts';
-import { historyOf, type Label, newestOf, nextSnapshotId, SNAPSHOT_ID, surplusSnapshots } from './snapshots.ts';
+import { historyOf, type Label, newestOf, nextSnapshotId, parseSnapshot, SNAPSHOT_ID, surplusSnapshots } from './snapshots.ts';
 
 /** A received stream chooses its own names, and may have left a link to another subvolume. `keep` deletes all snapshots but its arguments. */
 const PRELUDE = `mountpoint -q ${POOL} || { echo 'the file system of volumes is not mounted' >&2; exit 1; }
@@ -35,6 +35,11 @@ const RECEIVE = 'ln -sT "$2" "partial/$1"; exec btrfs receive -q -e --chroot sna
 const COMMIT = `[ ! -L "snapshots/$1" ] && [ "$(btrfs property get -ts "snapshots/$1" ro)" = ro=true ] || { echo 'the stream is incomplete' >&2; exit 1; }
 for id; do [ -d "snapshots/$id" ] && [ ! -L "snapshots/$id" ] || { echo 'the stream has changed an earlier snapshot' >&2; exit 1; }; done
 keep "$@"; rm "partial/$1"; btrfs filesystem sync .`;
+
+/** Prints the files that cannot be read, each followed by a zero byte. Arguments: the files to read, or none for all. */
+const READ = `trap 'cd ..; drop check' EXIT; cd check
+if [ $# -gt 0 ]; then for each; do [ -L "$each" ] || [ ! -f "$each" ] || cat "$each" >/dev/null 2>&1 || printf '%s\\0' "$each"; done; exit 0; fi
+ionice -c 3 find . -type f -exec sh -c 'cat "$@" >/dev/null 2>&1 || for each; do cat "$each" >/dev/null 2>&1 || printf "%s\\0" "$each"; done' sh {} +`;
 
 interface SnapshotRequest {
   readonly epoch: number;
@@ -107,10 +112,10 @@ export class Copy {
     return id;
   }
 
-  /** Deletes the subvolume of a past epoch. Unless it equals the snapshot `passedOn`, it is kept as a snapshot, which is returned. */
+  /** Deletes the subvolume of a past epoch. Unless it equals the snapshot `passedOn`, it is kept as a snapshot with the date of its last one, which is returned. */
   async retire(epoch: number, passedOn: readonly (string | null)[], wall: number): Promise<string | undefined> {
     const last = this.#lastOf(epoch);
-    const id = nextSnapshotId(this.snapshots, epoch, wall, 'unreplicated');
+    const id = nextSnapshotId(this.snapshots, epoch, last === undefined ? wall : parseSnapshot(last).at, 'unreplicated');
     const isKept = (await this.#change(SNAPSHOT, [this.livePath(epoch), '', last !== undefined && passedOn.includes(last) ? last : '', id])) === 'taken\n';
     if (isKept) this.snapshots = [...this.snapshots, id];
     await this.#change('drop "$1"', [this.livePath(epoch)]);
@@ -147,6 +152,21 @@ export class Copy {
     this.#loadedFrom = mounts;
   }
 
+  /** Makes the snapshot that `unreadable` reads, which thinning leaves alone. */
+  async prepareCheck(path: string): Promise<void> {
+    await this.#change('drop check; btrfs subvolume snapshot -r "$1" check >/dev/null', [path]);
+  }
+
+  /** May overlap other calls. Paths begin with `./`. */
+  async unreadable(files: readonly string[]): Promise<readonly string[]> {
+    return (await runAsRoot(this.#script(READ, files))).split('\0').filter(Boolean);
+  }
+
+  async drop(id: string): Promise<void> {
+    await this.#change('drop "snapshots/$1"', [id]);
+    this.snapshots = this.snapshots.filter((other) => other !== id);
+  }
+
   /** The names of the volumes in a snapshot. */
   async volumesIn(id: string): Promise<readonly string[]> {
     return (await runAsRoot(this.#script('ls "snapshots/$1"', [id]))).split('\n');
@@ -154,7 +174,7 @@ export class Copy {
 
   async remove(): Promise<void> {
     await this.#pool.open();
-    await this.#change('drop snapshots/* live-*; rm -rf "$PWD"', []);
+    await this.#change('drop snapshots/* live-* check; rm -rf "$PWD"', []);
   }
 
   #lastOf(epoch: number): string | undefined {

@@ -7,11 +7,16 @@ import type { Loss, VolumeSet } from './records.ts';
 export const TAR_OPTIONS = ['--sparse', '--numeric-owner', '--acls', '--xattrs', '--xattrs-include=*'] as const;
 
 export function describeCopies({ copies }: VolumeView): string {
-  const describe = ({ node, isOnline, ageMs, snapshotAt }: VolumeView['copies'][number]): string => {
+  const describe = ({ node, isOnline, ageMs, snapshotAt, isDamaged }: VolumeView['copies'][number]): string => {
+    if (isDamaged === true) return `${node} (damaged, being replaced)`;
     const known = snapshotAt === null ? (isOnline ? 'no copy yet' : 'age unknown') : `from ${formatTimestamp(snapshotAt)}`;
     return `${node} (${ageMs === null ? known : `${formatDuration(Math.ceil(ageMs / 1_000) * 1_000)} old`}${isOnline ? '' : ', offline'})`;
   };
   return copies.map(describe).join(', ') || 'none';
+}
+
+export function describeDamage([first = '', ...others]: readonly string[]): string {
+  return `${JSON.stringify(first.replace(/^\.\//, '').slice(0, 100))}${others.length === 0 ? '' : ' and other files'} cannot be read`;
 }
 
 export function describeState({ state, detail, pinned }: VolumeView): string {

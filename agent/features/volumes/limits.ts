@@ -1,5 +1,5 @@
 /** Limits and timing of volumes. */
-import { MINUTE, SECOND } from '#core/time/time.ts';
+import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 
 const MIB = 1_024 * 1_024;
 
@@ -44,7 +44,11 @@ export const VOLUME_LIMITS = {
   retryMs: 10 * SECOND,
   /** The same for a long transfer that has failed many times. */
   retryMsMax: 60 * MINUTE,
-  /** Time between checks of the free space. */
+  /** Running time after which a node reads its copies to find damage. */
+  verifyMs: 30 * DAY,
+  /** Damaged files that are remembered for one service. */
+  damagedFilesMax: 100,
+  /** Time between checks of the free space and of btrfs's error count. */
   spaceCheckMs: 30 * SECOND,
   /** Space that the image leaves free on its disk, at most a tenth of it. A standby accepts no snapshot with less than this. */
   reserveBytes: 256 * MIB,

@@ -5,6 +5,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
 import { Copy } from './copy.ts';
+import { describeDamage } from './describe.ts';
 import { refused } from './errors.ts';
 import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -12,6 +13,7 @@ import { nameOf, type Parts } from './parts.ts';
 import { Queue } from './queue.ts';
 import { swapRecord } from './record-writes.ts';
 import type { VolumeSet } from './records.ts';
+import { newestOf } from './snapshots.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
 
@@ -32,6 +34,9 @@ export class LocalSet {
   readonly disk = new Queue();
   /** While it is set, the fence has no lease. */
   isClosed = false;
+  /** Files of this node's copy that cannot be read. */
+  damage: readonly string[] = [];
+  readonly #checks = new Queue();
   #isRetiring = false;
   #roomMadeAt = -Infinity;
   /** The deadline that the fence was last given, unless that had already passed. */
@@ -63,6 +68,36 @@ export class LocalSet {
 
   get record(): VolumeSet {
     return this.entry.value;
+  }
+
+  /** What the service would run on here: the holder's subvolume, or a standby's newest snapshot. */
+  get currentPath(): string | undefined {
+    const { copy, self, record } = this;
+    if (!copy.isLoaded) return undefined;
+    if (record.holder === self) return copy.lives.includes(record.epoch) ? copy.livePath(record.epoch) : undefined;
+    const newest = record.standbys.includes(self) ? newestOf(copy.snapshots) : undefined;
+    return newest && copy.snapshotPath(newest.id);
+  }
+
+  /** Reads those files, or all if none is given. Do not call on `disk`. */
+  findDamage(files: readonly string[]): Promise<void> {
+    return this.#checks.run(async () => {
+      const isPrepared = await this.disk.run(async () => {
+        const path = this.currentPath;
+        if (path !== undefined) await this.copy.prepareCheck(path);
+        return path !== undefined;
+      });
+      if (!isPrepared) return;
+      const { platform } = this.parts;
+      const found = await this.copy.unreadable(files);
+      const text = `${describeDamage(found)} in the copy of ${this.service}'s volumes on ${platform.members.self().name}`;
+      if (found.length > 0 && this.damage.length === 0) platform.node.record({ code: 'VOLUME_DAMAGED', severity: 'warning', text });
+      this.damage = found.slice(0, LIMITS.damagedFilesMax);
+    });
+  }
+
+  async recheckDamage(): Promise<void> {
+    if (this.damage.length > 0) await this.findDamage(this.damage);
   }
 
   /** With a quorum. */

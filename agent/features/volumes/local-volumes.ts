@@ -7,6 +7,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Report } from './contract.ts';
 import { Copy } from './copy.ts';
+import { describeDamage } from './describe.ts';
 import { notFound, refused } from './errors.ts';
 import { deleteFolders } from './folders.ts';
 import { Holder } from './holder.ts';
@@ -92,6 +93,8 @@ export class LocalVolumes {
       ageMs: standby.ageMs,
       missesHolder: holder === undefined && standby.missesHolder,
       isDiskFull: this.#parts.pool.isDiskFull,
+      damage: set.currentPath === undefined || set.damage.length === 0 ? undefined : describeDamage(set.damage),
+      wall: this.#parts.platform.clock.now().wall,
       activity: holder?.activity ?? null,
       failure: holder?.failure?.text ?? null,
       standbyAges: Object.fromEntries(ages),

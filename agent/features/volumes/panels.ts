@@ -2,7 +2,7 @@
 import type { Cell, Panel } from '#agent/platform/panel.ts';
 import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
-const TONES = { ready: 'good', moving: 'active', waiting: 'critical' } as const;
+const TONES = { ready: 'good', moving: 'active', waiting: 'critical', damaged: 'critical' } as const;
 
 export const panels: readonly Panel[] = [
   {

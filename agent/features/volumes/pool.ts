@@ -1,5 +1,5 @@
 /** Where this node keeps volumes: a folder on the data disk, and in it a btrfs file system for those that are replicated. */
-import { existsSync, mkdirSync, readFileSync, statfsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -99,6 +99,14 @@ export class Pool {
     if (this.#opened === undefined || !existsSync(this.#opened)) return false;
     const { bavail, bsize } = statfsSync(this.#opened);
     return bavail * bsize < FULL_BYTES;
+  }
+
+  /** Failed reads and checksums since the file system was made. Linux before 5.14 does not tell. */
+  get errorCount(): number {
+    const folder = this.sysfs === undefined ? undefined : join(this.sysfs, 'devinfo');
+    const files = folder === undefined || !existsSync(folder) ? [] : readdirSync(folder).map((device) => join(folder, device, 'error_stats'));
+    const counts = files.filter((file) => existsSync(file)).flatMap((file) => [...readFileSync(file, 'latin1').matchAll(/^(?:read|corruption)_errs (\d+)/gm)]);
+    return counts.reduce((sum, [, count]) => sum + Number(count), 0);
   }
 
   /** Volumes stay where they were first put, also when the node gets another data disk. */

@@ -4,7 +4,7 @@ import type { Holding } from '#agent/platform/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { describeLoss, lossesOf } from './describe.ts';
+import { describeDamage, describeLoss, lossesOf } from './describe.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
@@ -32,13 +32,13 @@ export class Problems {
         scope: 'mesh',
       })),
     );
-    return [...ofMesh, ...this.#unavailable(), ...this.#lagging(), ...this.#space()];
+    return [...ofMesh, ...this.#unavailable(), ...this.#damaged(), ...this.#lagging(), ...this.#space()];
   }
 
   #lost(service: string, loss: Loss): Problem {
     const node = nameOf(this.#parts, loss.node);
     const text = `service ${service} failed over and ${describeLoss({ ...loss, node })}`;
-    const next = `When ${node} is back, \`robonet volume snapshots ${service}\` lists them as unreplicated. Then run \`robonet volume dismiss ${service}\`.`;
+    const next = `${isOnline(this.#parts, loss.node) ? '' : `When ${node} is back, `}\`robonet volume snapshots ${service}\` lists them as unreplicated. Then run \`robonet volume dismiss ${service}\`.`;
     return { code: 'VOLUME_CHANGES_LOST', severity: 'critical', subject: `${service} ${String(loss.since)}`, text, next };
   }
 
@@ -91,6 +91,21 @@ export class Problems {
       if (holder?.failure === undefined || sinceBoot() - (holder.replicator.brokenSince ?? Infinity) < LIMITS.waitingGraceMs) return [];
       const { text, next = `robonet volume show ${service}` } = holder.failure;
       return [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', subject: service, text: `the volumes of ${service} are unavailable: ${text}`, next }];
+    });
+  }
+
+  #damaged(): readonly Problem[] {
+    return this.#local.all().flatMap(({ set: { service, record, damage, currentPath }, holder }): Problem[] => {
+      if (damage.length === 0 || currentPath === undefined) return [];
+      const base = { code: 'VOLUME_DAMAGED', subject: service, text: `its copy of ${service}'s volumes is damaged: ${describeDamage(damage)}` };
+      const disk = 'If this recurs, replace the disk.';
+      if (holder === undefined) return [{ ...base, severity: 'warning', next: `The holder sends a new copy. ${disk}` }];
+      const standby = record.isPinned ? undefined : record.standbys.find((node) => isOnline(this.#parts, node));
+      const cure =
+        standby === undefined
+          ? `Restore a backup with \`robonet store restore --from FOLDER --volume ${service}\`, or delete or replace the damaged files.`
+          : `Use another copy with \`robonet volume move ${service} --to ${nameOf(this.#parts, standby)}\`; this one is then replaced.`;
+      return [{ ...base, severity: 'critical', next: `${cure} ${disk}` }];
     });
   }
 

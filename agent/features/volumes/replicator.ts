@@ -7,7 +7,7 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { isOnline } from './parts.ts';
 import { volumesOfKind } from './records.ts';
-import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
+import { historyOf, isAhead, type Label, newestOf, snapshotTime } from './snapshots.ts';
 
 /** A snapshot, and the last time at which the volumes had its contents. */
 interface Mark {
@@ -22,6 +22,8 @@ interface Peer {
   matchedAt?: number;
   transfer?: { readonly done: Promise<void>; readonly needs: readonly (string | undefined)[] } | undefined;
   failure?: { readonly text: string; readonly retryAt: number; readonly count: number } | undefined;
+  /** Its wall clock, less this node's time since boot. */
+  clockBase?: number | undefined;
   /** Why it cannot use its copy. */
   diskFailure?: string | null;
 }
@@ -62,9 +64,10 @@ export class Replicator {
   async snapshot(label?: Label): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
+    const walls = record.standbys.map((node) => this.#peer(node).clockBase).flatMap((base) => (base === undefined ? [] : [base + at]));
     this.#note(this.#set.self, copy.snapshots);
     const [volumes, needed] = [volumesOfKind(record, 'replicated'), [record.base, ...this.#needed()]];
-    const id = await copy.snapshot({ epoch: this.#epoch, wall: parts.platform.clock.now().wall, volumes, needed, label });
+    const id = await copy.snapshot({ epoch: this.#epoch, wall: snapshotTime(parts.platform.clock.now().wall, walls), volumes, needed, label });
     if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
     this.#newest = { id, at };
     return id;
@@ -107,8 +110,9 @@ export class Replicator {
     const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
     const request = { service, revision, epoch: this.#epoch, newest: newest?.id ?? null, ageMs, wall: parts.platform.clock.now().wall, isBroken };
     const before = peer.snapshots;
-    const { isPromised, snapshots, failure } = await parts.platform.rpc.call(node, 'volumes.renew', request, { timeoutMs: LIMITS.responseMsMax });
+    const { isPromised, snapshots, failure, wall } = await parts.platform.rpc.call(node, 'volumes.renew', request, { timeoutMs: LIMITS.responseMsMax });
     peer.diskFailure = failure;
+    peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
     if (snapshots !== null) this.#note(node, snapshots);
     // A transfer that has ended meanwhile knows better.
     if (snapshots !== null && peer.snapshots === before) peer.snapshots = snapshots;

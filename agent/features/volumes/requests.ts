@@ -3,6 +3,7 @@ import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { MINUTE } from '#core/time/time.ts';
 import { notFound, refused } from './errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -71,15 +72,21 @@ export class Requests {
         `Run \`robonet volume restore ${service}\`, or export one from a snapshot and import it.`,
       );
     const holder = this.#holderOf(found);
-    const own = (await reportOf(this.#parts, holder, service))?.snapshots;
+    const { snapshots: own, wall: holderWall } = (await reportOf(this.#parts, holder, service)) ?? {};
     if (own === undefined) throw refused(`${nameOf(this.#parts, holder)} holds the volumes of ${service}, and does not respond`, 'Try again.');
     const all = given === undefined ? (await listSnapshots(this.#parts, found)).map(({ id }) => id) : [];
     const snapshot = given ?? snapshotToRestore(own, all, at ?? 0)?.id;
     if (snapshot === undefined) throw notFound(`no reachable node has a snapshot of ${service} that old`, `Run \`robonet volume snapshots ${service}\`.`);
-    const earlier = contradictionOf(parseSnapshot(snapshot), all, at ?? 0, this.#parts.platform.clock.now().wall);
-    if (earlier !== undefined)
+    const { wall } = this.#parts.platform.clock.now();
+    if (given === undefined && Math.abs((holderWall ?? wall) - wall) > MINUTE)
       throw refused(
-        `a clock was wrong: snapshot ${snapshot} is dated before that time, but was taken after one of ${formatTimestamp(earlier.at)}`,
+        `the clocks of ${nameOf(this.#parts, holder)} and this node differ, so the dates of snapshots may be wrong`,
+        `Correct the clock that \`robonet status\` names, or choose from \`robonet volume snapshots ${service}\` with --snapshot.`,
+      );
+    const other = contradictionOf(parseSnapshot(snapshot), all, at ?? 0, wall);
+    if (other !== undefined)
+      throw refused(
+        `a clock was wrong: the dates of the snapshots ${snapshot} and ${other.id} (${formatTimestamp(other.at)}) leave open which is from that time`,
         `Choose one from \`robonet volume snapshots ${service}\`, which lists them in order, and name it with --snapshot.`,
       );
     if (!own.includes(snapshot)) {

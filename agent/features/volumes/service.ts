@@ -7,6 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { ChangeWatch } from './change-watch.ts';
 import { packFolder } from './folders.ts';
 import { canMove } from './holder.ts';
+import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { ignoreLostQuorum, LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
@@ -29,6 +30,8 @@ export function start(platform: Platform): Service<'volumes'> {
   health.every('starting the work on volumes', LIMITS.roundMs, round);
   health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => pool.maintain());
   health.every('deleting removed volumes', LIMITS.roundMs, () => local.deleteRemoved());
+  const integrity = new Integrity(parts);
+  health.every('reading volumes to find damage', LIMITS.spaceCheckMs, () => integrity.round(local.all().map(({ set }) => set)));
   round();
   const permitted = (action: Parameters<typeof checkRights>[3], volume: string, context: ApiContext): Requests => {
     checkRights(parts, volume, context.principal, action);

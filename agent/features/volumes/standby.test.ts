@@ -13,6 +13,7 @@ async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = fa
   };
   const standby = new Standby({
     service: 'db',
+    damage: [],
     self: 'b',
     record,
     entry,
@@ -49,6 +50,7 @@ test("a loss is dated by the former holder's clock", async () => {
   const members = ['a', 'b'].map((aid) => ({ aid, name: aid }));
   const standby = new Standby({
     service: 'db',
+    damage: [],
     self: 'b',
     record,
     entry,

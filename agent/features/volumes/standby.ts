@@ -35,7 +35,9 @@ export class Standby {
   }
 
   get ageMs(): number | null {
-    return this.#failure === null && this.#matched?.epoch === this.#set.record.epoch ? Math.max(0, sinceBoot() - this.#matched.at) : null;
+    return this.#failure === null && this.#set.damage.length === 0 && this.#matched?.epoch === this.#set.record.epoch
+      ? Math.max(0, sinceBoot() - this.#matched.at)
+      : null;
   }
 
   /** The holder is down, or has not called for a whole lease. */
@@ -46,14 +48,15 @@ export class Standby {
   renew(
     from: string,
     request: Announced & { readonly revision: number; readonly newest: string | null; readonly isBroken: boolean },
-  ): { isPromised: boolean; snapshots: readonly string[] | null; failure: string | null } {
-    const { entry, lease, copy } = this.#set;
+  ): { isPromised: boolean; snapshots: readonly string[] | null; failure: string | null; wall: number } {
+    const { entry, lease, copy, damage, parts } = this.#set;
     const isFromHolder = entry.value.holder === from && entry.value.epoch === request.epoch;
     if (isFromHolder) this.#silentRevision = undefined;
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
     if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
-    const snapshots = isFromHolder && copy.isLoaded && this.#failure === null ? copy.snapshots : null;
-    return { isPromised: lease.promise(entry, from, request.revision, sinceBoot()), snapshots, failure: this.#failure };
+    // A damaged copy offers no parent, and so gets a whole snapshot.
+    const snapshots = isFromHolder && copy.isLoaded && this.#failure === null ? (damage.length === 0 ? copy.snapshots : []) : null;
+    return { isPromised: lease.promise(entry, from, request.revision, sinceBoot()), snapshots, failure: this.#failure, wall: parts.platform.clock.now().wall };
   }
 
   async receive(from: string, request: Announced & { readonly snapshot: string }, upload: AsyncIterable<Uint8Array>): Promise<void> {
@@ -72,9 +75,11 @@ export class Standby {
       await copy.load();
       await this.#requireSpace();
       const stream = this.#whileSpaceLasts(until(signal, upload));
+      if (this.#set.damage.length > 0 && copy.snapshots.includes(request.snapshot)) await copy.drop(request.snapshot);
       if (!copy.snapshots.includes(request.snapshot)) await copy.receive(request.snapshot, stream, confirm, [this.#set.record.base]);
       if (newestOf(copy.snapshots)?.id === request.snapshot) this.#match(request, startedAt);
     });
+    await this.#set.recheckDamage();
   }
 
   /** Runs on every node but the holder, and never waits for the disk. */

@@ -79,6 +79,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     isOnline: isOnline(parts, node),
     ageMs: reports[index]?.ageMs ?? own?.standbyAges[node] ?? null,
     snapshotAt: newestOf(reports[index]?.snapshots ?? [])?.at ?? null,
+    isDamaged: reports[index]?.damage !== undefined,
   }));
   const holder = nameOf(parts, record.holder);
   const trouble = own === undefined ? `${holder} does not respond` : own.failure;
@@ -89,8 +90,8 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     name,
     kind: record.volumes[name] ?? 'local',
     holder,
-    state: trouble !== null ? 'waiting' : activity !== null ? 'moving' : 'ready',
-    detail: trouble ?? activity,
+    state: trouble !== null ? 'waiting' : activity !== null ? 'moving' : own?.damage === undefined ? 'ready' : 'damaged',
+    detail: trouble ?? activity ?? own?.damage ?? null,
     pinned: canMove(record) && record.standbys.length > 0 ? null : whyPinned(parts, service, record),
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),
     loss: record.loss && named(record.loss),
