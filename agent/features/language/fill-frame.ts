@@ -318,7 +318,11 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
   if (length > 1 && /^\w\S*:\S+$/.test(gram.typed) && type.unlisted?.test(gram.typed) === true) return found([gram.typed], SCORES.unlisted);
   const isUnlisted =
     length === 1 && isFree && (type.unlisted?.test(text) === true || (isMarked() && !/\w\ws$/.test(previous) && lexicon.get(text) === undefined));
-  return isUnlisted ? wordAt(gram, at, said) : undefined;
+  // The key "garden/pump" is no stored file, unless the sentence calls it one.
+  const isOtherThing = (): boolean =>
+    !slot.words.has(stemOf(previous)) &&
+    [...names].some(([other, all]) => other.isExact === true && other.unlisted === undefined && other.nouns !== type.nouns && all.includes(gram.typed));
+  return isUnlisted && !isOtherThing() ? wordAt(gram, at, said) : undefined;
 }
 
 /** As it was typed: "30s" is two words to the tokenizer. */

@@ -63,10 +63,13 @@ test('a mesh without Pis says so', async () => {
 
 test('a name that may be two things is asked about, unless its place tells', async () => {
   const services = ['web', 'web2', 'web-2', 'nas'].map((name) => ({ name, spec: { replicas: 1 } }));
-  const api = { call: (method) => (method === 'services.list' ? Promise.resolve(services) : namesApi.call(method)) };
+  const own = { 'services.list': services, 'kv.list': { entries: [{ key: 'garden/pump' }] } };
+  const api = { call: async (method) => own[method] ?? namesApi.call(method) };
   const read = (said) => interpret(said, { lexicon: new Lexicon({ names: ['nas', 'pi2', 'pi-2'], skills: [] }), now: NOW }, features, api);
   expect(faultOf(await read('stop web 2')).message).toMatch(/web2.*web-2/s);
   expect(faultOf(await read('reboot pi 2')).message).toMatch(/pi-2.*pi2/s);
+  expect((await read('who changed garden/pump')).kind).not.toBe('graph');
+  expect((await read('who changed the file garden/pump')).kind).toBe('graph');
   expect((await read('reboot pi2')).graph[0].on).toEqual(['pi2']);
   for (const name of ['web', 'nas']) expect((await read(`is ${name} running on ${name === 'web' ? 'nas' : 'pi2'}`)).graph[0].input).toEqual({ name });
 });
@@ -201,6 +204,12 @@ describe('an answer', () => {
     ['which peer has the most trust', /^Trust levels, highest first: b 3/],
     ['search the logs of nas for timeout', /^It is unknown what happened on nas, where the log is turned off/],
   ])('to "%s" begins with what was asked', async (said, lead) => expect(await answerTo(said, sources)).toMatch(lead));
+
+  test('does not take the last change of a service for its last start', async () => {
+    const outputs = { 'services.history': [{ action: 'created', author: 'root', at: NOW }] };
+    expect(await answerTo('when did mqtt last restart', outputs)).toMatch(/^When the program of mqtt last started is unknown/);
+    expect(await answerTo('who started mqtt', outputs)).toMatch(/^mqtt was created by root/);
+  });
 
   test('to a negated question lists what is lacking', async () => {
     const on = (name, state) => ({ name, replicas: [{ node: 'nas', state }] });

@@ -129,9 +129,12 @@ export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guesse
   const guessed = guessesNames ? matchesOf(said, frames, { names, guessesNames, allowsMissingSlots: plain.length === 0 }) : [];
   // A word that only looks like a file's name may be a key.
   const sure = plain.filter(({ fills }) => !fills.some(({ slot }) => isNameType(slot.type)));
-  const typesOf = ({ compiled }: Match): readonly NameType[] => compiled.slots.map(({ type }) => type).filter(isNameType);
+  const typesOf = ({ compiled }: Pick<Match, 'compiled'>): readonly NameType[] => compiled.slots.map(({ type }) => type).filter(isNameType);
+  const isUnsure = plain.some(({ fills }) => fills.some(({ slot }) => isNameType(slot.type) && slot.type.isExact === true));
+  const exact = isUnsure ? frames.flatMap((compiled) => typesOf({ compiled })).filter(({ isExact }) => isExact === true) : [];
   return [
     ...new Set([
+      ...exact,
       ...plain.flatMap(({ compiled, fills }) => [compiled.frame.precedes, ...fills.map(({ slot }) => slot.type)].filter(isNameType)),
       ...guessed.flatMap((match) =>
         typesOf(match).filter((type) => sure.length === 0 || type.takesPrecedence === true || plain.some((one) => one.compiled.topic === match.compiled.topic)),

@@ -112,10 +112,15 @@ function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly nam
   const others = [...Map.groupBy(rows, ({ action }) => action).values()].slice(1).flatMap((group) => group.slice(0, 1));
   const before = others.length === 0 ? '' : ` Before, it was ${listOf(others.map(({ action, by, time }) => `${action} by ${by} (${time})`))}.`;
   const text =
-    last === undefined ? `${name} has no recorded change${rangeWords(range)}.` : `${name} was last ${last.action} by ${last.by}: ${last.time}.${before}`;
+    last === undefined
+      ? `${name} has no recorded change${rangeWords(range)}.`
+      : `${name} was ${last.action === 'created' ? '' : 'last '}${last.action} by ${last.by}: ${last.time}.${before}`;
   const isFull = all.length > 0 && all[0]?.action !== 'created';
   return withLead({ text, rows }, ...(isFull ? droppedBefore('Changes', all[0]?.at ?? -Infinity, range) : []));
 }
+
+const unknownStart = (name: string): string =>
+  `When the program of ${name} last started is unknown, because only changes by people are recorded; \`robonet service logs ${name}\` may show it.`;
 
 const timelineInput = ({ range }: { readonly range: TimeRange }): InputOf<Api['logs.timeline']> => ({
   from: range.from,
@@ -520,9 +525,10 @@ export const vocabulary: Vocabulary = {
         'updated, upgraded, deployed, last restarted, last started, created, started, stopped, installed, redeployed, last deploy, last update',
       ],
       also: LATEST_WORDS,
-      slots: { name, range: { type: 'range' } },
+      slots: { name, range: { type: 'range' }, about: { type: { choices: { start: 'last restarted, last started, started', person: 'who' } } } },
       input: ({ name }) => ({ name }),
-      answer: historyOf,
+      answer: (all, { name, range, about = [] }) =>
+        withLead(historyOf(all, { name, range }), about.includes('start') && !about.includes('person') ? unknownStart(name) : ''),
     }),
     frame({
       method: 'services.restart',
