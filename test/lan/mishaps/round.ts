@@ -92,8 +92,8 @@ export class MishapRounds {
   async #expectExplained(occurrences: readonly Occurrence[], user: Host): Promise<void> {
     for (const occurrence of occurrences) {
       const { victim, cause, advice = /\w/ } = occurrence;
-      // A node that does not run can only be reported as offline.
-      const isHidden = occurrences.some((other) => other !== occurrence && other.victim === victim && /power cut|frozen/.test(other.text));
+      // A node that does not run, or has left the network because it cannot write, can only be reported as offline.
+      const isHidden = occurrences.some((other) => other !== occurrence && other.victim === victim && /power cut|frozen|read-only/.test(other.text));
       if (cause === undefined || isHidden) continue;
       await this.#waitForProblem(
         `status names "${occurrence.text}" on ${victim.name}`,
