@@ -86,14 +86,14 @@ test('a damaged copy is found once a read fails, and is replaced after the print
   await replicated(standby, 'test $(stat -c %s marked) = 65536');
   await sh(
     `image=$(echo /mnt/usb/robonet/*/volumes/data/pool.img); at=$(grep -abom1 damage-here $image | head -1 | cut -d: -f1)
-    printf XXXX | dd of=$image bs=1 seek=$at conv=notrunc,fsync; ! dd if=${DATA}/marked of=/dev/null bs=4K iflag=direct
-    dd if=${DATA}/marked iflag=nocache count=0`,
+    printf XXXX | dd of=$image bs=1 seek=$at conv=notrunc,fsync
+    dd if=${DATA}/marked iflag=nocache count=0; ! cat ${DATA}/marked`,
     holder,
   );
   await reported(`${holder}: its copy of db.s volumes is damaged: .data/marked`);
   expect(await sh('robonet volume list')).toContain('damaged');
   await sh(`$({ robonet status || true; } | grep -o 'robonet volume move db --to ${standby}')`);
-  await replicated(holder, 'dd if=marked of=/dev/null bs=4K iflag=direct');
+  await replicated(holder, 'dd if=marked iflag=nocache count=0; grep -c damage-here marked');
   await eventually('! { robonet status; robonet volume list; } | grep damaged');
   await sh(`grep -c damage-here ${DATA}/marked; rm ${DATA}/marked`, standby);
   await replicated(holder, 'test ! -e marked');

@@ -63,6 +63,8 @@ function spaceAdvice({ oldVersions, purged, uploads }: Freeable, { name, usedByt
   const [command, bytes] = Object.entries(sizes).reduce((largest, each) => (each[1] > largest[1] ? each : largest));
   if (shortage?.isAtCapacity === false && shortage.otherBytes > usedBytes && bytes < shortage.bytes)
     return `Free at least ${formatBytes(shortage.bytes)} of other files on that disk of ${name}, or move its store with \`robonet store disk FOLDER\` there.`;
+  if (shortage?.isAtCapacity === true && bytes < shortage.bytes)
+    return `Raise that setting by at least ${formatBytes(shortage.bytes)} with \`robonet config set objects.capacity SIZE\`, or delete objects and prune their old versions.`;
   const cure = bytes === 0 ? 'delete objects and prune their old versions' : `free the most with ${command}`;
   return `See what uses the space with \`robonet store status\`, and ${cure}; or ${shortage?.isAtCapacity === true ? 'raise that setting' : 'add a node or a disk'}.`;
 }
@@ -109,7 +111,7 @@ export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted
       code: 'OBJECT_REDUNDANCY',
       severity: 'critical',
       text: `${counted(unavailable, 'stored version')} cannot be read`,
-      next: 'Start the nodes that `robonet store status` shows as offline. If the data is lost, run `robonet store restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.',
+      next: 'Start the nodes that `robonet store status` shows as offline; `robonet store scrub` names the objects. If the data is lost, run `robonet store restore --from FOLDER --missing`; lost old versions count until they expire or are pruned.',
     });
   else if (degraded > 0)
     problems.push({
