@@ -7,6 +7,8 @@ const KEY: NameType = {
   nouns: 'key',
   list: async (api) => (await api.call('kv.list', { local: true })).entries.map(({ key }) => key),
 };
+/** Only a key is set to a value and has a slash. */
+const NEW_KEY: NameType = { nouns: 'key', list: () => Promise.resolve([]), unlisted: /^[\w-]+(\/[\w-]+)+$/ };
 const KV = 'kv, kv store, key-value, key-value store, key value store, key value, key/value, key/value store';
 const key = { type: KEY, isRequired: true, after: 'key, kv get, kv put, kv set' } as const;
 
@@ -46,6 +48,16 @@ export const vocabulary: Vocabulary = {
       verbs: 'set, change, update, put, kv set, kv put, write, save, store',
       also: `${KV}, value`,
       slots: { key, value: { type: 'word', isRequired: true, after: 'to, =' } },
+      input: ({ key, value }) => ({ key, value }),
+      answer: ({ key }) => ({ text: `${key} is set.` }),
+    }),
+    frame({
+      method: 'kv.put',
+      commands: ['kv put'],
+      examples: ['set the key {key} to {value}'],
+      verbs: 'set',
+      slots: { key: { type: NEW_KEY, isRequired: true }, value: { type: 'word', isRequired: true, after: 'to, =' } },
+      isUnspoken: true,
       input: ({ key, value }) => ({ key, value }),
       answer: ({ key }) => ({ text: `${key} is set.` }),
     }),

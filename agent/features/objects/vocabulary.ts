@@ -68,12 +68,13 @@ function listAnswer({ objects: all, folders, next }: Listing): Answer {
   // A folder's own marker is not part of its content.
   const objects = all.filter(({ name }) => !name.endsWith('/'));
   const names = [...folders, ...objects.map((object) => object.name)];
+  const lead = objects.length === 0 && folders.length > 0 ? 'All files are in subfolders, so their number is unknown. ' : '';
   const [largest] = objects.length < 2 || next !== null ? [] : objects.toSorted((a, b) => b.size - a.size);
   const notes =
     (largest === undefined ? '' : ` The largest is ${largest.name} (${formatBytes(largest.size)}).`) +
     (folders.length === 0 ? '' : ' What the folders hold is not counted.');
   return {
-    text: `${next === null ? '' : 'At least '}${counted(objects.length, 'object')}${objects.length === 0 ? '' : ` of ${formatBytes(objects.reduce((sum, { size }) => sum + size, 0))}`} and ${counted(folders.length, 'folder')}${names.length === 0 ? '' : `: ${listOf(names, 5)}`}.${notes}`,
+    text: `${lead}${next === null ? '' : 'At least '}${counted(objects.length, 'object')}${objects.length === 0 ? '' : ` of ${formatBytes(objects.reduce((sum, { size }) => sum + size, 0))}`} and ${counted(folders.length, 'folder')}${names.length === 0 ? '' : `: ${listOf(names, 5)}`}.${notes}`,
     rows: [
       ...folders.map((name) => ({ name, size: null, copies: null })),
       ...objects.map((object) => ({ name: object.name, size: formatBytes(object.size), copies: redundancy(object) })),
