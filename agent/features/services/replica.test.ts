@@ -32,3 +32,17 @@ test('a crash loop is reported once', async () => {
   await vi.waitFor(() => expect(replica.status.failures).toBe(2));
   expect(onFailing.mock.calls).toEqual([['the command exited with code 3']]);
 });
+
+test('unavailable volumes make a replica fail, but do not count against its version', async () => {
+  const stopped = new AbortController();
+  onTestFinished(() => stopped.abort());
+  const attachVolumes = vi.fn(() => Promise.reject(new Error('the data disk is missing')));
+  const supervisor = { inspect: async () => undefined, prepare: vi.fn() };
+  const host = { supervisor, signal: stopped.signal, admit: vi.fn(), readSecrets: vi.fn(), attachVolumes, onFailing: vi.fn() };
+  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
+  await vi.waitFor(() => {
+    replica.loop.wake();
+    expect(attachVolumes.mock.calls.length).toBeGreaterThan(4);
+  });
+  expect(replica.status).toMatchObject({ state: 'failing', detail: 'the data disk is missing', failures: 0, earlyFailures: 0 });
+});

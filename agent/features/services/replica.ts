@@ -117,8 +117,13 @@ export class Replica {
     if (health !== this.#health) return 0;
     if (running !== undefined) await supervisor.stop(name);
     this.#running = undefined;
-    const volumes = await this.#host.attachVolumes(assignment);
+    const volumes = await this.#host.attachVolumes(assignment).catch((error: unknown) => new Error(messageOf(error)));
     if (health !== this.#health) return 0;
+    if (volumes instanceof Error) {
+      // A missing disk says nothing about the version, so it must not count towards a rollback.
+      health.fail(volumes.message, 0);
+      return LIMITS.checkMs;
+    }
     if (typeof volumes === 'string') {
       health.wait(volumes);
       return LIMITS.startingCheckMs;

@@ -31,6 +31,11 @@ export async function importVolume(invocation: Invocation, context: VerbContext)
   const result = await client.call('volumes.import', input, { signal, body: withProgress(archive, context, { bytes: 0 }) });
   output.document('volume-import', result);
   output.line(printable(`Imported ${source} into ${service}/${name} on ${result.node}.`));
+  const [view] = await client
+    .call('volumes.list', { volume: `${service}/${name}` }, { signal })
+    .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));
+  if (view?.pinned != null) output.note(printable(`${result.node} has the only copy: ${view.pinned}.`));
+  output.note('A container keeps the owners and modes. A program becomes the owner of the files when it starts, which clears their set-ID bits.');
   if (result.undo !== null) output.line(printable(`The earlier contents are in ${result.undo.startsWith('/') ? '' : 'snapshot '}${result.undo}.`));
   return undefined;
 }

@@ -87,9 +87,11 @@ export class Problems {
   }
 
   #unavailable(): readonly Problem[] {
-    return this.#local.all().flatMap(({ set: { service }, holder }): Problem[] => {
+    return this.#local.all().flatMap(({ set: { service, record }, holder }): Problem[] => {
       if (holder?.failure === undefined || sinceBoot() - (holder.replicator.brokenSince ?? Infinity) < LIMITS.waitingGraceMs) return [];
-      const { text, next = `robonet volume show ${service}` } = holder.failure;
+      const { text, next: cure = `See \`robonet volume show ${service}\`.` } = holder.failure;
+      const hasChoice = record.standbys.length > 0 && !record.isPinned && !cure.includes('--accept-loss');
+      const next = hasChoice ? `${cure} Or use a copy with \`robonet volume move ${service} --to NODE --accept-loss\`.` : cure;
       return [{ code: 'VOLUME_UNAVAILABLE', severity: 'critical', subject: service, text: `the volumes of ${service} are unavailable: ${text}`, next }];
     });
   }

@@ -8,8 +8,8 @@ import { notFound, refused } from './errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
-import { KEYS, serviceName, volumeName, volumesOfKind } from './records.ts';
-import { contradictionOf, newestOf, parseSnapshot, snapshotToRestore } from './snapshots.ts';
+import { KEYS, serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
+import { compareSnapshots, contradictionOf, newestOf, parseSnapshot, type Snapshot, snapshotToRestore } from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -49,6 +49,7 @@ export class Requests {
     }
     const newest = newestOf((await reportOf(parts, to, service))?.snapshots ?? []);
     if (newest === undefined || !record.standbys.includes(to)) throw refused(`${result.from} cannot hand over, and ${name} has no copy`);
+    await this.#requireNewestCopy(service, record, newest);
     if (!acceptLoss)
       throw refused(
         `${result.from} cannot hand over, and the copy on ${name} lacks any changes after ${formatTimestamp(newest.at)}`,
@@ -156,6 +157,20 @@ export class Requests {
       if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
       const writes = [{ kind: 'put', key, value: { ...record, loss: null, earlierLosses: [] } }] as const;
       if ((await this.#parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes, dryRun })).succeeded) return { service: key };
+    }
+  }
+
+  /** The service can move on from the newest copy without a loss. */
+  async #requireNewestCopy(service: string, { standbys }: VolumeSet, chosen: Snapshot): Promise<void> {
+    const parts = this.#parts;
+    for (const node of standbys.filter((each) => parts.demandOf?.(service)?.candidates.includes(each) === true)) {
+      const { snapshots = [], damage, isDiskFull } = (await reportOf(parts, node, service)) ?? {};
+      const other = newestOf(snapshots);
+      if (other !== undefined && compareSnapshots(other, chosen) > 0 && damage === undefined && isDiskFull !== true)
+        throw refused(
+          `${nameOf(parts, node)} has a newer copy, from ${formatTimestamp(other.at)}`,
+          `Run \`robonet volume move ${service} --to ${nameOf(parts, node)} --accept-loss\`. From there the service can move without a further loss.`,
+        );
     }
   }
 
