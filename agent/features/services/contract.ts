@@ -65,6 +65,7 @@ const replicaStatus = z.object({
   restarts: z.int(),
   detail: z.string().nullable().describe('why it is not healthy'),
   failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
+  isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
   earlyFailures: z.int().optional().describe('exits and failed checks of this version; absent once it has stayed up for ten minutes'),

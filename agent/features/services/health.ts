@@ -11,7 +11,7 @@ interface Observation {
 
 export class Health {
   readonly #startPeriodMs: number;
-  #state: Pick<ReplicaStatus, 'state' | 'detail'> = { state: 'starting', detail: null };
+  #state: Pick<ReplicaStatus, 'state' | 'detail' | 'isBlocked'> = { state: 'starting', detail: null };
   #process = { pid: 0, since: 0, hasPassed: false, failedChecks: 0 };
   /** The supervisor's counts, which begin at zero whenever the agent starts the replica. Undefined until an adopted replica is seen. */
   #supervised: { readonly restarts: number; readonly exits: number } | undefined;
@@ -52,8 +52,14 @@ export class Health {
     this.#state = { state: 'starting', detail };
   }
 
+  /** Its volumes are unavailable. That says nothing about the version, so it does not count towards a rollback. */
+  block(detail: string): void {
+    this.#state = { state: 'failing', detail, isBlocked: true };
+    this.#isStable = false;
+  }
+
   onStarted(): void {
-    if (this.#state.state !== 'failing') this.#state = { state: 'starting', detail: null };
+    if (this.#state.state !== 'failing' || this.#state.isBlocked === true) this.#state = { state: 'starting', detail: null };
     if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
     this.#supervised = { restarts: 0, exits: 0 };
     this.#process = { ...this.#process, pid: 0 };

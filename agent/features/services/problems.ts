@@ -80,7 +80,7 @@ export class Problems {
   }
 }
 
-function failing({ name, state, detail, failures = 0, recoveries = 0 }: NodeReport['replicas'][number]): readonly Problem[] {
+function failing({ name, state, detail, failures = 0, recoveries = 0, isBlocked = false }: NodeReport['replicas'][number]): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
   if (state !== 'failing' && !isLooping) {
     if (recoveries < LIMITS.recoveriesMax) return [];
@@ -88,5 +88,5 @@ function failing({ name, state, detail, failures = 0, recoveries = 0 }: NodeRepo
     return [{ code: 'SERVICE_FAILING', severity: 'warning', subject: name, text: `service ${name} failed ${String(recoveries)} times in 24 hours`, next }];
   }
   const text = `service ${name} is failing: ${detail ?? `it has restarted ${String(failures)} times in a row`}`;
-  return [{ code: 'SERVICE_FAILING', severity: isLooping ? 'critical' : 'warning', subject: name, text, next: `robonet service logs ${name}` }];
+  return [{ code: 'SERVICE_FAILING', severity: isLooping || isBlocked ? 'critical' : 'warning', subject: name, text, next: `robonet service logs ${name}` }];
 }

@@ -44,5 +44,5 @@ test('unavailable volumes make a replica fail, but do not count against its vers
     replica.loop.wake();
     expect(attachVolumes.mock.calls.length).toBeGreaterThan(4);
   });
-  expect(replica.status).toMatchObject({ state: 'failing', detail: 'the data disk is missing', failures: 0, earlyFailures: 0 });
+  expect(replica.status).toMatchObject({ state: 'failing', detail: 'the data disk is missing', isBlocked: true, failures: 0, earlyFailures: 0 });
 });

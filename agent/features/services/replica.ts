@@ -120,8 +120,7 @@ export class Replica {
     const volumes = await this.#host.attachVolumes(assignment).catch((error: unknown) => new Error(messageOf(error)));
     if (health !== this.#health) return 0;
     if (volumes instanceof Error) {
-      // A missing disk says nothing about the version, so it must not count towards a rollback.
-      health.fail(volumes.message, 0);
+      health.block(volumes.message);
       return LIMITS.checkMs;
     }
     if (typeof volumes === 'string') {
