@@ -2,10 +2,17 @@
 import { afterAll, test } from 'vitest';
 import { Lab } from '../lab/lab.ts';
 import { expectNobodyQuarantined } from '../stage/sentinel.ts';
-import { formMesh, mishapHosts } from './mesh.ts';
+import { attempt, formMesh, mishapHosts } from './mesh.ts';
 import { MishapRounds } from './round.ts';
 
 const SEED_TIMEOUT_MS = 20 * 60_000;
+
+/** Nodes may disagree, and the laptop's `status` shows only one of them. */
+async function viewsOf(lab: Lab | undefined): Promise<string> {
+  const script = 'for command in status "store status" "volume list"; do timeout 10 robonet $command 2>&1 || true; done';
+  const hosts = lab?.hosts.filter(({ isOn }) => isOn) ?? [];
+  return (await Promise.all(hosts.map(async (host) => `== seen from ${host.name}\n${(await attempt(host, script)).stdout}`))).join('');
+}
 
 export function testMishaps(seeds: readonly number[]): void {
   let lab: Lab | undefined;
@@ -29,7 +36,7 @@ export function testMishaps(seeds: readonly number[]): void {
       await expectNobodyQuarantined({ lab });
       say(`seed ${seed}: clean`);
     } catch (error) {
-      say(`seed ${seed}: FAILED: ${String(error)}\n${await lab?.evidence()}`);
+      say(`seed ${seed}: FAILED: ${String(error)}\n${await viewsOf(lab)}\n${await lab?.evidence()}`);
       await tearDown();
       throw error;
     }
