@@ -33,7 +33,16 @@ export const snapshotView = z.object({ id: snapshotId, at: z.number(), label: z.
 export type SnapshotView = z.infer<typeof snapshotView>;
 
 export const moved = z.object({ service: serviceName, from: z.string(), to: z.string(), lostSince: z.number().nullable().describe('null if nothing is lost') });
-export const restored = z.object({ service: serviceName, snapshot: snapshotId, at: z.number(), undo: snapshotId.nullable() });
+export const restored = z.object({
+  service: serviceName,
+  snapshot: snapshotId,
+  at: z.number(),
+  undo: snapshotId.nullable(),
+  closer: z
+    .object({ snapshot: snapshotId, at: z.number(), node: z.string() })
+    .optional()
+    .describe('a snapshot nearer to the requested time, which only a standby has'),
+});
 export const imported = z.object({
   service: serviceName,
   name: volumeName,

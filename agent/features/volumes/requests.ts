@@ -9,7 +9,7 @@ import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { KEYS, serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
-import { compareSnapshots, contradictionOf, newestOf, parseSnapshot, type Snapshot, snapshotToRestore } from './snapshots.ts';
+import { compareSnapshots, contradictionOf, newestOf, parseSnapshot, type Snapshot, snapshotAsOf, snapshotToRestore } from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -94,7 +94,10 @@ export class Requests {
       const node = await this.#nodeWith(found, snapshot);
       throw refused(`snapshot ${snapshot} is only on ${node}`, `Run \`robonet volume move ${service} --to ${node}\` first, or choose another with --snapshot.`);
     }
-    const result = { service, snapshot, at: parseSnapshot(snapshot).at, undo: null };
+    const { at: takenAt } = parseSnapshot(snapshot);
+    const best = snapshotAsOf(all, at ?? 0);
+    const closer = best === undefined || own.includes(best.id) ? undefined : { snapshot: best.id, at: best.at, node: await this.#nodeWith(found, best.id) };
+    const result = { service, snapshot, at: takenAt, undo: null, closer };
     if (dryRun) return result;
     const [undo = null] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.roll-back', { service, snapshot }, { signal: this.#signal }));
     this.#record(`the volumes of ${service} were restored to snapshot ${snapshot}`);

@@ -64,6 +64,13 @@ export async function restoreVolume(invocation: Invocation, context: VerbContext
   const input = { ...inputOf(invocation), at: invocation.number('at'), snapshot: invocation.text('snapshot') };
   const result = await clientFor(invocation).call('volumes.restore', input, { signal, timeoutMs: 0 });
   const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
+  const { service, closer } = result;
+  if (closer !== undefined)
+    output.note(
+      printable(
+        `Only ${closer.node} has a snapshot nearer to that time, of ${formatTimestamp(closer.at)}. To use it, run \`robonet volume move ${service} --to ${closer.node}\`, then \`robonet volume restore ${service} --snapshot ${closer.snapshot}\`.`,
+      ),
+    );
   if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`);
   output.document('volume-restore', result);
   output.line(`Restored ${what}.`);
