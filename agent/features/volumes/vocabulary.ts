@@ -1,5 +1,6 @@
 /** Sentences about volumes. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import type { VolumeView } from './contract.ts';
 import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
@@ -42,8 +43,9 @@ function sizeAnswer(volumes: readonly VolumeView[]): Answer {
   return { text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`, rows };
 }
 
-function restored({ service, at, undo }: { readonly service: string; readonly at: number; readonly undo: string | null }): Answer {
-  return { text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.` };
+function restored({ service, at, undo, closer }: OutputOf<Api['volumes.restore']>): Answer {
+  const nearer = closer === undefined ? '' : ` Only ${closer.node} has a snapshot nearer to that time, ${closer.snapshot}.`;
+  return { text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.${nearer}` };
 }
 
 export const vocabulary: Vocabulary = {
