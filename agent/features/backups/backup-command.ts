@@ -132,7 +132,9 @@ async function backUpTo(
   finish(context, document, 'backed up', ` to ${path}`);
   output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`);
   if (volumes !== undefined)
-    output.line(`${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied`);
+    output.line(
+      `${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied; their generation is ${volumes.generation ?? 'not written'}`,
+    );
   // This run clears it, and it may not have been seen.
   const earlier = known?.schedule == null ? undefined : findingOf(known);
   const findings = [

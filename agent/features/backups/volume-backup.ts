@@ -25,6 +25,8 @@ export const LOCAL = 'local';
 
 export interface VolumeResult {
   readonly names: readonly string[];
+  /** Volumes have generations of their own. Undefined until one has been copied. */
+  readonly generation: number | undefined;
   readonly bytes: number;
   readonly copiedBytes: number;
   readonly verifiedBytes: number;
@@ -107,6 +109,7 @@ export class VolumeBackup {
     const lostChunks = [...listed].filter((version) => !this.#present.has(version)).length;
     return {
       names: [...next.keys()],
+      generation: inventory.newest?.number,
       bytes: totalBytes(entries),
       copiedBytes: this.#copiedBytes,
       verifiedBytes: this.#verifiedBytes,

@@ -45,8 +45,14 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   const view = invocation.flag('wait') ? await settled(client, node, context) : await client.call('drain-view', { node: node.aid }, { signal });
   output.document('drain', view);
   if (view.stage === 'done') {
-    const staying = view.account === null ? await holdingsOn(client, node, signal) : (view.account.held ?? []);
-    output.line(`${name} is safe to unplug.`, ...(staying.length === 0 ? [] : ['This has not moved to another node:', ...staying.map(holdingLine)]));
+    const held = view.account === null ? await holdingsOn(client, node, signal) : (view.account.held ?? []);
+    // What would block a drain has left the node by now, and is still starting elsewhere.
+    const [leaving, staying] = [held.filter(({ blocks }) => blocks), held.filter(({ blocks }) => !blocks)];
+    output.line(
+      `${name} is safe to unplug.`,
+      ...leaving.map(holdingLine),
+      ...(staying.length === 0 ? [] : ['This has not moved to another node:', ...staying.map(holdingLine)]),
+    );
     output.note(
       `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`,
     );
