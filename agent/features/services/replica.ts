@@ -1,5 +1,6 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { startPeriodOf } from './containers.ts';
 import type { ReplicaStatus } from './contract.ts';
@@ -80,7 +81,8 @@ export class Replica {
     try {
       return await (this.#isWanted ? this.#check(this.assignment, health) : this.#stop());
     } catch (error) {
-      health.fail(messageOf(error));
+      if (await isSystemStopping()) health.wait('the node is shutting down');
+      else health.fail(messageOf(error));
       return Math.max(LIMITS.checkMs, health.backoffMs);
     } finally {
       this.#reportFailure();

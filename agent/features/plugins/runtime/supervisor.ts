@@ -2,6 +2,7 @@
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
+import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { diskRefusalOf } from '#core/node/disk.ts';
@@ -174,8 +175,16 @@ export class Supervisor {
   }
 
   #onCrash(text: string): void {
-    // systemd signals the plugins' processes together with the agent.
-    if (this.#parts.platform.signal.aborted) return;
+    const { platform } = this.#parts;
+    this.#startAt = performance.now() + LIMITS.refusedRetryMs;
+    void platform.health.loop(`recording the crashes of plugin ${this.entry.key}`).run(async () => {
+      // systemd signals the plugins' processes together with the agent.
+      if ((await isSystemStopping()) || platform.signal.aborted) this.#set('restarting', 'the node is shutting down');
+      else this.#countCrash(text);
+    });
+  }
+
+  #countCrash(text: string): void {
     const [now, reason] = [performance.now(), printable(text)];
     // Crashes disable a plugin on every node, so they do not count while this node's disk fails.
     const fault = diskFaultOf(this.#parts.platform);
