@@ -236,3 +236,21 @@ test('the journal reader reports any damage, and returns every frame that it did
     expect([found.includes(null), found.flatMap((frame) => frame?.seq ?? [])]).toEqual([true, untouched]);
   }
 });
+
+test('a scrub that began while nodes were away leaves no outdated count', async () => {
+  const [a, ...others] = await mesh(true, true, true);
+  await put(a, 'photo', 'one');
+  for (const machine of others) world.cutPower(machine);
+  await world.run(10_000);
+  const { repair } = a.node.unlocked;
+  const verified = Promise.withResolvers();
+  const scrub = repair.findUnreadable(() => verified.promise);
+  await world.run(1_000);
+  for (const machine of others) world.boot(machine);
+  await world.run(20_000);
+  expect(repair.shortfall().degraded).toBe(0);
+  verified.resolve();
+  await world.finish(scrub);
+  await world.run(5_000);
+  expect(repair.shortfall().degraded).toBe(0);
+});

@@ -191,6 +191,8 @@ export class Repair {
           if (missing.length + surplus.length > 0) unsettled = UNSETTLED;
           if (placement.holders.size > 0) pendingBytes += missing.length * placement.size;
         }
+        // A scrub's count may be older than the last step's, and nothing else would correct it.
+        if (unsettled !== 0 && this.#retry.at === Number.POSITIVE_INFINITY) this.#retry.at = env.elapsed();
         if (catalog.bySeq(seq) !== undefined) this.#setHealth(seq, (copies + 1) | unsettled);
         // Retrying is pointless for a version that nobody may ever ask for and that has lost a part.
         else if (trash.byId(id)?.seq === seq) this.#setHealth(seq, (copies + 1) | TRASHED | (copies > 0 ? unsettled : 0));
