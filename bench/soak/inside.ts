@@ -52,3 +52,5 @@ try {
 } finally {
   await lab.down();
 }
+// The alert receiver and the model server would keep this process alive for a day. They end with the lab shell.
+process.exit();
