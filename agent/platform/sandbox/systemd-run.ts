@@ -20,6 +20,7 @@ const INTRODUCED: Readonly<Record<string, number>> = {
   ProcSubset: PROTECT_PROC_VERSION,
   PrivateIPC: 248,
   ExecPaths: 248,
+  BindLogSockets: 257,
 };
 const RETRY_MS = 200;
 const LEFTOVER_POLLS_MAX = 25;

@@ -23,6 +23,7 @@ const STRICT = [
   'SystemCallFilter=~shmget shmat msgget msgsnd msgrcv semget semop mq_open',
   'ProtectHostname=yes',
   'MountAPIVFS=yes',
+  'BindLogSockets=no',
   'ProcSubset=pid',
   'TemporaryFileSystem=/run:ro',
   'InaccessiblePaths=-+/tmp -+/var/tmp -+/dev/shm -+/dev/mqueue -+/dev/hugepages',
