@@ -80,6 +80,27 @@ test('what a broken stream has left is deleted, and no link in it is followed', 
   await replicated(standby, 'grep two note');
 }, 200_000);
 
+test('a damaged standby of an idle volume keeps its snapshot until the replacement has arrived', async () => {
+  const [holder, standby] = await holderAndStandby();
+  await sh(`yes standby-damage | head -c 64K >${DATA}/spoilt || true`, holder);
+  await replicated(standby, 'test $(stat -c %s spoilt) = 65536');
+  await lan.host(standby).limitRate('1mbit');
+  const newest = await sh(
+    `image=$(echo /mnt/usb/robonet/*/volumes/data/pool.img); at=$(grep -abom1 standby-damage $image | head -1 | cut -d: -f1)
+    printf XXXX | dd of=$image bs=1 seek=$at conv=notrunc,fsync
+    cd "$(ls -dv ${COPY}/snapshots/*[0-9] | tail -1)"; dd if=data/spoilt iflag=nocache count=0; ! cat data/spoilt >/dev/null; pwd`,
+    standby,
+  );
+  await eventually(`test -L ${newest.replace('/snapshots/', '/partial/')}`, standby);
+  await sh('systemctl stop robonet', holder);
+  await eventually(`test -z "$(ls ${COPY}/partial)"; grep two ${newest}/data/note; test $(stat -c %s ${newest}/data/large) = ${12 * 2 ** 20}`, standby);
+  await lan.host(standby).limitRate(null);
+  await sh('systemctl start robonet', holder);
+  await replicated(standby, 'dd if=spoilt iflag=nocache count=0; grep -c standby-damage spoilt');
+  await eventually(`! ls -d ${COPY}/replaced-*`, standby);
+  await eventually('! { robonet status; robonet volume list; } | grep damaged');
+}, 400_000);
+
 test('a damaged copy is found once a read fails, and is replaced after the printed move', async () => {
   const [holder, standby] = await holderAndStandby();
   await sh(`yes damage-here | head -c 64K >${DATA}/marked || true`, holder);

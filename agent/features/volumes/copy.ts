@@ -1,6 +1,6 @@
 /**
  * This node's copy of a service's replicated volumes: `live-EPOCH` is the holder's subvolume with one folder for each volume,
- * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete.
+ * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete. `replaced-ID` keeps a snapshot while it is received again.
  */
 import { join } from 'node:path';
 import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
@@ -18,7 +18,14 @@ keep() { for path in snapshots/* snapshots/.[!.]* snapshots/..?*; do
 field() { btrfs subvolume show "$1" | sed -n "s/^[[:space:]]*$2:[[:space:]]*//p"; }
 `;
 
-const LOAD = 'for marker in partial/*; do [ ! -L "$marker" ] || { earlier=$(readlink "$marker"); keep $earlier; rm "$marker"; }; done; ls snapshots; ls';
+/** Undoes an interrupted transfer, then lists the snapshots and the other subvolumes. */
+const LOAD = `for marker in partial/*; do [ ! -L "$marker" ] || { earlier=$(readlink "$marker"); keep $earlier; rm "$marker"; }; done
+for old in replaced-*; do
+  [ ! -d "$old" ] || [ -d "snapshots/\${old#replaced-}" ] || btrfs subvolume snapshot -r "$old" "snapshots/\${old#replaced-}" >/dev/null; drop "$old"
+done
+ls snapshots; ls`;
+
+const SET_ASIDE = 'btrfs subvolume snapshot -r "snapshots/$1" "replaced-$1" >/dev/null; drop "snapshots/$1"';
 
 /** A subvolume's generation shows a change only after a sync. Arguments: live, its volumes, the last snapshot or nothing, the new one, surplus ones. */
 const SNAPSHOT = `for name in $2; do [ -d "$1/$name" ] || { echo lost; exit 0; }; done
@@ -34,7 +41,7 @@ const RECEIVE = 'ln -sT "$2" "partial/$1"; exec btrfs receive -q -e --chroot sna
 /** Arguments: the new snapshot, then those to keep. */
 const COMMIT = `[ ! -L "snapshots/$1" ] && [ "$(btrfs property get -ts "snapshots/$1" ro)" = ro=true ] || { echo 'the stream is incomplete' >&2; exit 1; }
 for id; do [ -d "snapshots/$id" ] && [ ! -L "snapshots/$id" ] || { echo 'the stream has changed an earlier snapshot' >&2; exit 1; }; done
-keep "$@"; rm "partial/$1"; btrfs filesystem sync .`;
+keep "$@"; rm "partial/$1"; drop "replaced-$1"; btrfs filesystem sync .`;
 
 /** Prints the files that cannot be read, each followed by a zero byte. Arguments: the files to read, or none for all. */
 const READ = `trap 'cd ..; drop check' EXIT; cd check
@@ -138,13 +145,15 @@ export class Copy {
     return streamAsRoot(this.#script('cd snapshots; exec btrfs send -q "$@"', parent === undefined ? [id] : ['-p', parent, id]));
   }
 
-  /** The snapshot counts only if the stream has ended in order and `confirm` does not throw. */
+  /** The snapshot counts, and replaces one with the same ID, only if the stream has ended in order and `confirm` does not throw. */
   async receive(id: string, input: AsyncIterable<Uint8Array>, confirm: () => void, needed: readonly (string | null)[]): Promise<void> {
-    const kept = [...this.snapshots, id];
+    const earlier = this.snapshots.filter((other) => other !== id);
+    const kept = [...earlier, id];
     const surplus = surplusSnapshots(kept, [...needed, id]);
     const { mounts } = this.#pool;
     this.#loadedFrom = undefined; // after a failure, loading deletes what was received
-    await runAsRoot({ ...this.#script(RECEIVE, [id, ['earlier:', ...this.snapshots].join(' ')]), input, confinedTo: POOL });
+    if (this.snapshots.includes(id)) await this.#change(SET_ASIDE, [id]);
+    await runAsRoot({ ...this.#script(RECEIVE, [id, ['earlier:', ...earlier].join(' ')]), input, confinedTo: POOL });
     confirm();
     const remaining = kept.filter((other) => !surplus.includes(other));
     await this.#change(COMMIT, [id, ...remaining]);
@@ -162,11 +171,6 @@ export class Copy {
     return (await runAsRoot(this.#script(READ, files))).split('\0').filter(Boolean);
   }
 
-  async drop(id: string): Promise<void> {
-    await this.#change('drop "snapshots/$1"', [id]);
-    this.snapshots = this.snapshots.filter((other) => other !== id);
-  }
-
   /** The names of the volumes in a snapshot. */
   async volumesIn(id: string): Promise<readonly string[]> {
     return (await runAsRoot(this.#script('ls "snapshots/$1"', [id]))).split('\n');
@@ -174,7 +178,7 @@ export class Copy {
 
   async remove(): Promise<void> {
     await this.#pool.open();
-    await this.#change('drop snapshots/* live-* check; rm -rf "$PWD"', []);
+    await this.#change('drop snapshots/* live-* replaced-* check; rm -rf "$PWD"', []);
   }
 
   #lastOf(epoch: number): string | undefined {

@@ -75,8 +75,8 @@ export class Standby {
       await copy.load();
       await this.#requireSpace();
       const stream = this.#whileSpaceLasts(until(signal, upload));
-      if (this.#set.damage.length > 0 && copy.snapshots.includes(request.snapshot)) await copy.drop(request.snapshot);
-      if (!copy.snapshots.includes(request.snapshot)) await copy.receive(request.snapshot, stream, confirm, [this.#set.record.base]);
+      if (this.#set.damage.length > 0 || !copy.snapshots.includes(request.snapshot))
+        await copy.receive(request.snapshot, stream, confirm, [this.#set.record.base]);
       if (newestOf(copy.snapshots)?.id === request.snapshot) this.#match(request, startedAt);
     });
     await this.#set.recheckDamage();
