@@ -245,7 +245,8 @@ test('a scheduled action outlives its node, and high-risk steps keep their quoru
   await attic.powerCut();
   await shed.writeFile('/srv/clips/one.mp4', 'one');
   await until('attic is down', async () => (await statusOf(shed)).nodes.find(({ name }) => name === 'attic').liveness === 'down');
-  expect((await robonet(shed, ['schedule', 'run', id], { timeoutMs: 120_000 })).document.last).toMatchObject({ state: 'well' });
+  const { last } = (await robonet(shed, ['schedule', 'run', id], { timeoutMs: 120_000 })).document;
+  expect(last.state, last.text).toBe('well');
   expect(await cellar.readFile('/srv/clips/one.mp4')).toBe('one');
 });
 

@@ -21,8 +21,10 @@ import { toText } from './values.ts';
 /** Kept even when unused, because the store may not show a new definition or run yet. */
 const NEWEST_KEPT = 20;
 
-interface Permit {
+export interface Permit {
   readonly workflow: Workflow;
+  /** Needed if the workflow was read from the store, which can reorder its keys and so change its digest. */
+  readonly version?: string;
   readonly inputs: Readonly<Record<string, string>>;
   /** Absent if an older agent recorded it. */
   readonly author?: Author | undefined;
@@ -75,7 +77,7 @@ export class Authorizations {
   async adminOf({ run, version, step, role, activity }: AttemptRequest): Promise<Principal | undefined> {
     if (this.#get(`run ${run}`) === undefined) this.noteTriggeredRuns();
     const permit = this.#get(`run ${run}`);
-    if (permit === undefined || versionOf(permit.workflow) !== version) return undefined;
+    if (permit === undefined || (permit.version ?? versionOf(permit.workflow)) !== version) return undefined;
     if (this.#repositories.some(({ runs }) => (runs.get(run)?.endedAt ?? null) !== null)) return undefined;
     const { workflow, inputs, author } = permit;
     const written = withoutScript(activityOf(workflow.steps[step] ?? {}, role) ?? {});

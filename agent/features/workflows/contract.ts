@@ -121,7 +121,7 @@ export const contract = {
     'workflows.permit': {
       summary: 'Let one run use the rights of the admin who signed this call.',
       access: 'work',
-      input: z.object({ run: reference, workflow: workflowSchema, inputs, approved: z.array(reference).default([]) }),
+      input: z.object({ run: reference, workflow: workflowSchema, version: reference, inputs, approved: z.array(reference).default([]) }),
       output: z.null(),
     },
     'workflows.stop': { summary: 'Stop an attempt, or keep it from starting.', access: 'work', input: attemptId, output: attemptReport },

@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
-import type { Authorizations } from './authorizations.ts';
+import type { Authorizations, Permit } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
 import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, suggest } from './check.ts';
 import type { WorkflowProblem, WorkflowView } from './contract.ts';
@@ -81,23 +81,24 @@ export class Registry {
     if (dryRun) return own;
     const retried = run.retry === null ? [] : [...this.#repository.stepsOf(run.retry.of)];
     const approved = retried.flatMap(([step, { state }]) => (state === 'succeeded' && workflow.steps[step]?.approval !== undefined ? [step] : []));
+    const permit = { workflow, version: run.version, inputs: run.inputs, approved };
     if (run.origin !== own.origin && authority.isAdmin(caller))
       try {
-        await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, workflow, inputs: run.inputs, approved });
+        await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, ...permit });
         return { ...own, origin: run.origin };
       } catch (error) {
         // That node is down, older, or has no proof of the admin.
         if (!isFault(error)) throw error;
       }
-    this.#authorizations.allowRun(run.id, { workflow, inputs: run.inputs, approved, author: own.author });
+    this.#authorizations.allowRun(run.id, { ...permit, author: own.author });
     return own;
   }
 
   /** The other end of `authorize`. */
-  permit(run: string, workflow: Workflow, inputs: Readonly<Record<string, string>>, approved: readonly string[], caller: Principal): void {
+  permit(run: string, permit: Permit & { readonly version: string }, caller: Principal): void {
     const { authority } = this.#platform;
     if (!authority.isAdmin(caller)) throw new Fault('RN-MESH-131', `only an admin can permit a run; ${caller.name} is none`);
-    this.#authorizations.allowRun(run, { workflow, inputs, approved, author: authority.sign(caller, subjectOf(versionOf(workflow))) });
+    this.#authorizations.allowRun(run, { ...permit, author: authority.sign(caller, subjectOf(permit.version)) });
   }
 
   async apply(workflow: Workflow, caller: Principal, dryRun: boolean): Promise<WorkflowView> {

@@ -137,7 +137,7 @@ describe('a schedule (K-27, K-28, K-29)', { timeout: 60_000 }, () => {
     const id = await add(rebootShed);
     phase = 'open';
     await api().call('schedule-run', { schedule: id });
-    await eventually(() => expect(ordered).toHaveLength(1));
+    await eventually(() => expect(ordered).toEqual([expect.objectContaining({ unattended: false })]));
     await api().call('schedule-run', { schedule: id });
     await restart();
     expect((await view(id)).running).toBe(true);

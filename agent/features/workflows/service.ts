@@ -137,8 +137,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     rpc: {
       'workflows.claim-grant': (claim, { from }) => grants.claim(claim as GrantClaim, from),
       'workflows.attempt': ({ waitMs, ...request }, { from }) => attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
-      'workflows.permit': ({ run, workflow, inputs, approved }, { principal }) => {
-        registry.permit(run, workflow as Workflow, inputs, approved, principal);
+      'workflows.permit': ({ run, workflow, ...permit }, { principal }) => {
+        registry.permit(run, { ...permit, workflow: workflow as Workflow }, principal);
         return null;
       },
       'workflows.stop': (attempt) => attempts.stop(attempt),
