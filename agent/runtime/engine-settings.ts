@@ -1,20 +1,23 @@
 /**
- * How the JavaScript engine is set for the long run. Made once the start is over: with these settings nothing that was compiled ahead counts any more,
- * Node's own modules included, which would cost every start 15 to 35 ms (docs/internals/decisions/0019-wire-performance.md).
+ * V8 flags of a running agent. They are set after the start, because they invalidate every code cache, including that of Node's own
+ * modules (docs/internals/decisions/0019-wire-performance.md).
  */
 import { setFlagsFromString } from 'node:v8';
 import { BUFFER_COLLECTION_FLAG } from '#core/node/buffer-collection.ts';
 
 export const LONG_RUN_FLAGS: readonly string[] = [
-  // When many large messages begin to come in, most of their objects outlive the first, small nursery. From then on the engine would make all like
-  // them among the old ones, and collect those once a second for 30 ms, which every call under way waits for.
+  // After a burst of large messages, V8 would allocate all similar objects in the old space, and pause for 30 ms every second to collect them.
   '--no-allocation-site-pretenuring',
-  // A shape is many small verbs of reader and writer. They disappear into it whatever its size, but not within the usual budget (920).
+  // A codec consists of many small reader and writer calls, more than the default budget (920) inlines.
   '--max-inlined-bytecode-size-cumulative=4000',
+  // The middle tiers compile every periodic task, and V8 never frees that code. Hot code still gets the optimising compiler.
+  '--no-sparkplug',
+  '--no-maglev',
+  // Frees the bytecode of functions that have not run for this many full collections. The default is 6.
+  '--bytecode-old-age=2',
   BUFFER_COLLECTION_FLAG,
 ];
 
-/** Set them, for whatever is compiled from now on. */
 export function settleEngine(): void {
   for (const flag of LONG_RUN_FLAGS) setFlagsFromString(flag);
 }

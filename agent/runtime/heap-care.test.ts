@@ -23,7 +23,7 @@ test('what only the start needed is given back', () => {
   expect(after.heapTotal).toBeLessThan(before.heapTotal);
 });
 
-test('large growth is collected as soon as the agent is quiet, and small growth after ten minutes', () => {
+test('growth is collected as soon as the agent is quiet, and then less and less often', () => {
   const collect = vi.fn();
   let reading: HeapReading = { residentBytes: 80e6, busyShare: 0.5 };
   const care = new HeapCare(collect, () => reading);
@@ -39,9 +39,11 @@ test('large growth is collected as soon as the agent is quiet, and small growth 
   expect(collectionsAfter(20, 150, 0.01)).toBe(1);
   // The pages are unmapped only now.
   expect(collectionsAfter(20, 90, 0.01)).toBe(0);
-  expect(collectionsAfter(500, 95, 0.01)).toBe(0);
-  expect(collectionsAfter(100, 95, 0.01)).toBe(1);
-  expect(collectionsAfter(20, 115, 0.01)).toBe(1);
-  expect(collectionsAfter(3_600, 115, 0.01)).toBe(0);
+  for (const [step, seconds] of [20, 80, 160, 320, 600, 600].entries()) {
+    expect(collectionsAfter(seconds - 20, 93 + 3 * step, 0.01)).toBe(0);
+    expect(collectionsAfter(20, 93 + 3 * step, 0.01)).toBe(1);
+  }
+  expect(collectionsAfter(20, 130, 0.01)).toBe(1);
+  expect(collectionsAfter(3_600, 130, 0.01)).toBe(0);
   care.stop();
 });

@@ -13,9 +13,10 @@ const FIRST_MS = 10 * SECOND;
 const LOOK_MS = 20 * SECOND;
 /** Growth that is collected at the next look. A collection pauses the agent for some fifty milliseconds, and a small board five times as long. */
 const GROWTH_BYTES_LARGE = 16 * MIB;
-/** Growth that is collected once the last collection is this old. */
+/** Growth that is collected after a back-off, which doubles with each collection and starts again after work. */
 const GROWTH_BYTES_SMALL = 2 * MIB;
-const SMALL_AFTER_MS = 10 * MINUTE;
+const BACK_OFF_MS_MIN = LOOK_MS;
+const BACK_OFF_MS_MAX = 10 * MINUTE;
 /** An agent that uses more of a core than this is not made to pause; its heap is in use anyway. */
 const BUSY_SHARE_MAX = 0.1;
 
@@ -32,6 +33,7 @@ export class HeapCare {
   /** The least resident memory since the last collection. V8 unmaps pages some time after it. */
   #lowestBytes = Infinity;
   #sinceMs = 0;
+  #backOffMs = BACK_OFF_MS_MIN;
 
   constructor(collect = collectAll, read = reader()) {
     this.#collect = collect;
@@ -52,8 +54,11 @@ export class HeapCare {
     const { residentBytes, busyShare } = this.#read();
     this.#sinceMs += LOOK_MS;
     this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
-    const growthBytesMin = this.#sinceMs < SMALL_AFTER_MS ? GROWTH_BYTES_LARGE : GROWTH_BYTES_SMALL;
-    if (busyShare <= BUSY_SHARE_MAX && residentBytes - this.#lowestBytes >= growthBytesMin) this.#release();
+    const growthBytes = residentBytes - this.#lowestBytes;
+    if (busyShare > BUSY_SHARE_MAX || growthBytes >= GROWTH_BYTES_LARGE) this.#backOffMs = BACK_OFF_MS_MIN;
+    if (busyShare > BUSY_SHARE_MAX || growthBytes < GROWTH_BYTES_SMALL || this.#sinceMs < this.#backOffMs) return;
+    this.#backOffMs = Math.min(2 * this.#backOffMs, BACK_OFF_MS_MAX);
+    this.#release();
   };
 
   #release(): void {
