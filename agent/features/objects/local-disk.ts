@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { StateDatabase } from '#agent/platform/state/database.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { STATE_FILE_MODE, STATE_FOLDER_MODE } from '#core/node/disk.ts';
+import { FULL_BYTES, isDiskFull } from '#core/node/full-disk.ts';
 import { MIGRATIONS } from './engine/database.ts';
 import type { Disk } from './engine/environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
@@ -16,8 +17,8 @@ import { syncFolder } from './sync-folder.ts';
 /** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
 const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
 const BALLAST_SHARE = 0.02;
-/** With less free space than this, a failed write is blamed on a full disk. */
-const FULL_BYTES = 1024 * 1024;
+/** Checkpoints would otherwise slow down many small puts. */
+const LARGE_LOG = 'PRAGMA wal_autocheckpoint = 1000; PRAGMA journal_size_limit = 8388608';
 
 export class LocalDisk implements Disk {
   readonly description: string;
@@ -40,7 +41,8 @@ export class LocalDisk implements Disk {
   static async open(state: FeatureState, id: string, folder: string, onClosed: () => void): Promise<LocalDisk> {
     if (existsSync(folder)) releaseBallast(folder);
     mkdirSync(join(folder, CHUNKS), { recursive: true, mode: STATE_FOLDER_MODE });
-    const database = await state.database({ name: `${id}/${INDEX}`, path: join(folder, INDEX), migrations: MIGRATIONS, isRebuilt: true, onClosed });
+    const file = { name: `${id}/${INDEX}`, path: join(folder, INDEX), isRebuilt: true };
+    const database = await state.database({ ...file, migrations: MIGRATIONS, pragmas: LARGE_LOG, onClosed });
     try {
       const disk = new LocalDisk(folder, database, await open(join(folder, WRITE_AHEAD_LOG)), await open(join(folder, CHUNKS)));
       for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await syncFolder(path);
@@ -155,8 +157,7 @@ function identityOf(folder: string): string {
 function releaseBallast(folder: string): boolean {
   const path = join(folder, BALLAST);
   try {
-    const { bavail, bsize } = statfsSync(path);
-    if (bavail * bsize >= FULL_BYTES) return false;
+    if (!isDiskFull(path)) return false;
     rmSync(path);
     return true;
   } catch {

@@ -10,6 +10,8 @@ import { type Condition, DamageError, type StateFile } from './state-file.ts';
 const SQLITE = { readOnly: 8, ioError: 10, corrupt: 11, full: 13, cannotOpen: 14, notADatabase: 26 } as const;
 /** SQLite maps its shared-memory file, and a write to a mapping on a full disk can end the process with SIGBUS. */
 const SHARED_MEMORY_FREE_BYTES_MIN = 16 * 1_024 * 1_024;
+/** By default the write-ahead log grows to 4 MB, however small the database is. */
+const SMALL_LOG = 'PRAGMA wal_autocheckpoint = 128; PRAGMA journal_size_limit = 1048576';
 
 export interface DatabaseOptions {
   /** They may only add, because a rolled-back agent opens the newer file as it is. */
@@ -102,7 +104,7 @@ export class StateDatabase extends DatabaseSync {
   #connect(lockingMode: 'EXCLUSIVE' | 'NORMAL'): number {
     super.open();
     try {
-      super.exec(`PRAGMA locking_mode = ${lockingMode}; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON`);
+      super.exec(`PRAGMA locking_mode = ${lockingMode}; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON; ${SMALL_LOG}`);
       return Number(super.prepare('PRAGMA user_version').get()?.['user_version']);
     } catch (error) {
       if (lockingMode !== 'NORMAL' || ![SQLITE.ioError, SQLITE.full, SQLITE.cannotOpen].some((code) => code === codeOf(error))) throw error;

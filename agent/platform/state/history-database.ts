@@ -11,7 +11,7 @@ const PAGES_MIN = 64;
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
 const SQLITE_FULL = 13;
 const ATTEMPTS_MAX = 8;
-const PRAGMAS = 'PRAGMA cache_size = 32; PRAGMA wal_autocheckpoint = 128; PRAGMA journal_size_limit = 1048576';
+const PRAGMAS = 'PRAGMA cache_size = 32';
 
 interface Options {
   readonly migrations: readonly string[];
