@@ -1,7 +1,7 @@
 /** Which version a name had at a time, when versions may be missing and clocks may have been wrong. Pure. */
 import { HOUR, MINUTE } from '#core/time/time.ts';
 import type { ObjectInfo } from './contract.ts';
-import { PLAUSIBLE_FROM } from './engine/mesh-clock.ts';
+import { EARLIEST_WALL } from '#core/time/majority.ts';
 import { timeOfId } from './engine/version.ts';
 
 type Dated = Pick<ObjectInfo, 'version' | 'storedAt' | 'previousAt'>;
@@ -16,7 +16,7 @@ export function isInFuture(time: number, now: number): boolean {
 /** A version is dated just after the one that it replaces if its writer's clock was behind that. Returns what that clock showed. */
 function overruledClock({ version, storedAt, previousAt }: Dated): number | undefined {
   const clock = timeOfId(version);
-  return previousAt === storedAt - 1 && clock >= PLAUSIBLE_FROM && storedAt - clock > MINUTE ? clock : undefined;
+  return previousAt === storedAt - 1 && clock >= EARLIEST_WALL && storedAt - clock > MINUTE ? clock : undefined;
 }
 
 /** A version that only inherited a date in the future goes by its writer's clock. */

@@ -87,9 +87,9 @@ export function start(platform: Platform): Service<'status'> {
         const current = checks.current();
         const readings = platform.members.list().flatMap((member) => {
           const check = current.get(member.aid);
-          return check !== undefined && 'report' in check && check.report.wall !== null ? [{ node: member, wall: check.report.wall }] : [];
+          return !member.self && check !== undefined && 'report' in check && check.report.wall !== null ? [{ node: member, wall: check.report.wall }] : [];
         });
-        return agreedWall(readings, clock.now().wall);
+        return agreedWall({ node: platform.members.self(), wall: clock.now().wall }, readings);
       },
     },
     rpc: {

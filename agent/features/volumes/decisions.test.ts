@@ -4,17 +4,7 @@ import { chooseStandbys, chooseSuccessor } from './choices.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
-import {
-  contradictionOf,
-  isAhead,
-  newestOf,
-  nextSnapshotId,
-  parseSnapshot,
-  snapshotAsOf,
-  snapshotTime,
-  snapshotToRestore,
-  surplusSnapshots,
-} from './snapshots.ts';
+import { contradictionOf, isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, snapshotToRestore, surplusSnapshots } from './snapshots.ts';
 
 function thinned(times, first = []) {
   return times.reduce((ids, at) => {
@@ -118,11 +108,4 @@ test('a snapshot that was taken after the requested time is found out by an earl
   const ids = ['1-1-5000', '1-2-6000', '1-3-10', '1-4-99000', '1-5-7000'];
   const against = (seconds) => contradictionOf(snapshotAsOf(ids, 1_000 * seconds), ids, 1_000 * seconds, 8_000_000)?.id;
   expect([100, 5_500, 6_500, 7_500].map(against)).toEqual(['1-2-6000', undefined, '1-3-10', undefined]);
-});
-
-test('snapshots are dated by the standbys only if both contradict the holder', () => {
-  const [right, slow] = [900_000, 300_000];
-  expect([snapshotTime(slow, [right, right + 40]), snapshotTime(right, [slow, right + 40]), snapshotTime(right, [slow]), snapshotTime(right, [])]).toEqual(
-    Array(4).fill(right),
-  );
 });

@@ -1,11 +1,12 @@
 /** Where this node keeps volumes: a folder on the data disk, and in it a btrfs file system for those that are replicated. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { isDiskFull } from '#core/node/full-disk.ts';
 import { unavailable } from './errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { Queue } from './queue.ts';
@@ -18,7 +19,6 @@ const IMAGE = 'pool.img';
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
 /** Each fsync writes several tree nodes. This is half the default, and still holds every extended attribute that ext4 can. */
 const NODE_BYTES = 8_192;
-const FULL_BYTES = 1_024 * 1_024;
 const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
 
 /** An existing image is never formatted. Prints the file system's folder in sysfs. */
@@ -96,9 +96,7 @@ export class Pool {
 
   /** Other files have filled the disk. Writes to a volume then fail at random, and btrfs may stay writable. */
   get isDiskFull(): boolean {
-    if (this.#opened === undefined || !existsSync(this.#opened)) return false;
-    const { bavail, bsize } = statfsSync(this.#opened);
-    return bavail * bsize < FULL_BYTES;
+    return this.#opened !== undefined && existsSync(this.#opened) && isDiskFull(this.#opened);
   }
 
   /** Failed reads and checksums since the file system was made. Linux before 5.14 does not tell. */

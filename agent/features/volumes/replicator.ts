@@ -1,13 +1,17 @@
 /** The holder's snapshots and their transfer. Each standby has its own transfer, so a slow one delays no other. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { majorityWall } from '#core/time/majority.ts';
+import { SECOND } from '#core/time/time.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { missing } from './contents.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { isOnline } from './parts.ts';
 import { volumesOfKind } from './records.ts';
-import { historyOf, isAhead, type Label, newestOf, snapshotTime } from './snapshots.ts';
+import { historyOf, isAhead, type Label, newestOf } from './snapshots.ts';
+
+const CLOCK_TOLERANCE_MS = 5 * SECOND;
 
 /** A snapshot, and the last time at which the volumes had its contents. */
 interface Mark {
@@ -64,10 +68,11 @@ export class Replicator {
   async snapshot(label?: Label): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
-    const walls = record.standbys.map((node) => this.#peer(node).clockBase).flatMap((base) => (base === undefined ? [] : [base + at]));
+    const clocks = record.standbys.map((node) => this.#peer(node).clockBase).flatMap((base) => (base === undefined ? [] : [{ wall: base + at }]));
+    const wall = majorityWall(parts.platform.clock.now(), clocks, CLOCK_TOLERANCE_MS);
     this.#note(this.#set.self, copy.snapshots);
     const [volumes, needed] = [volumesOfKind(record, 'replicated'), [record.base, ...this.#needed()]];
-    const id = await copy.snapshot({ epoch: this.#epoch, wall: snapshotTime(parts.platform.clock.now().wall, walls), volumes, needed, label });
+    const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label });
     if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
     this.#newest = { id, at };
     return id;

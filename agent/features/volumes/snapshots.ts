@@ -1,11 +1,9 @@
 /** Names, order and thinning of snapshots. Pure. */
-import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { HOUR, MINUTE } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 
 /** `EPOCH-SEQUENCE-SECONDS[-LABEL]`. The time is only shown and searched; it does not order them. */
 export const SNAPSHOT_ID = /^(\d+)-(\d+)-(\d+)(?:-(undo|unreplicated))?$/;
-
-const CLOCK_TOLERANCE_MS = 5 * SECOND;
 
 /** `undo`: taken before a restore or an import. `unreplicated`: the last state of a former holder, which is outside the history. */
 export type Label = 'undo' | 'unreplicated';
@@ -70,13 +68,6 @@ export function contradictionOf(chosen: Snapshot, ids: readonly string[], time: 
     history.findLast((other) => compareSnapshots(other, chosen) < 0 && other.at > time + MINUTE && other.at <= now) ??
     later.slice(0, end < 0 ? undefined : end).find(({ at }) => at < chosen.at - MINUTE || at > now + MINUTE)
   );
-}
-
-/** The holder's clock, unless two standbys agree that it is wrong. */
-export function snapshotTime(own: number, standbys: readonly number[]): number {
-  const agree = (a: number, b: number): boolean => Math.abs(a - b) <= CLOCK_TOLERANCE_MS;
-  if (standbys.some((wall) => agree(wall, own))) return own;
-  return standbys.find((wall, index) => standbys.slice(index + 1).some((other) => agree(wall, other))) ?? own;
 }
 
 export function nextSnapshotId(ids: readonly string[], epoch: number, wall: number, label?: Label): string {

@@ -1,8 +1,7 @@
 /** The time for new versions: the median of the nodes' clocks, so that one wrong clock does not decide which of two concurrent writes wins. */
+import { EARLIEST_WALL } from '#core/time/majority.ts';
 import type { Environment } from './environment.ts';
 
-/** A board without a real-time clock starts before this. */
-export const PLAUSIBLE_FROM = Date.UTC(2025, 0, 1);
 /** A node uses its own clock while it is this close to the median. */
 const TOLERANCE_MS = 5_000;
 
@@ -31,7 +30,7 @@ export class MeshClock {
     const now = this.#env.now();
     const base = now - this.#env.elapsed();
     const readings = members.flatMap(({ id }) => this.#readings.get(id) ?? []).filter((reading) => Math.abs(reading.base - base) < TOLERANCE_MS);
-    const offsets = [0, ...readings.map(({ offset }) => offset)].filter((offset) => now + offset >= PLAUSIBLE_FROM).sort((a, b) => a - b);
+    const offsets = [0, ...readings.map(({ offset }) => offset)].filter((offset) => now + offset >= EARLIEST_WALL).sort((a, b) => a - b);
     const median = offsets[(offsets.length - 1) >> 1] ?? 0;
     return Math.floor(Math.abs(median) > TOLERANCE_MS ? now + median : now);
   }

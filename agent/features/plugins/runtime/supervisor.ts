@@ -1,11 +1,11 @@
 /** Keeps one plugin running on this node: checks it, starts it, replaces it with new versions, and restarts it after crashes. */
-import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { diskRefusalOf } from '#core/node/disk.ts';
+import { isDiskFull } from '#core/node/full-disk.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -26,8 +26,6 @@ import { HostProcess } from './host-process.ts';
 import { Instance, isOverQuota } from './instance.ts';
 import type { Launcher } from './launcher.ts';
 import type { Runtime } from './runtime.ts';
-
-const FULL_BYTES = 1_024 * 1_024;
 
 export interface Parts {
   readonly platform: Platform;
@@ -248,8 +246,7 @@ function diskFaultOf(platform: Platform): string | undefined {
   const reported = platform.problems().find(({ code }) => code.startsWith('STATE_DISK_'));
   if (reported !== undefined) return reported.text;
   try {
-    const { bavail, bsize } = statfsSync(platform.stateDirectory);
-    return bavail * bsize < FULL_BYTES ? 'the disk is full' : undefined;
+    return isDiskFull(platform.stateDirectory) ? 'the disk is full' : undefined;
   } catch (error) {
     return `the disk cannot be read: ${messageOf(error)}`;
   }

@@ -3,7 +3,7 @@ import { endWords, type LastEnd } from '#agent/api/last-end.ts';
 import type { Finding, FindingLevel } from '#agent/features/status/doctor/report.ts';
 import type { MulticastProbe } from '#agent/features/discovery/discovery.ts';
 import type { Reach } from '#agent/features/status/doctor/reach.ts';
-import { EARLIEST_WALL } from '#agent/features/status/health/clocks.ts';
+import { EARLIEST_WALL } from '#core/time/majority.ts';
 import { isAsleep } from '#agent/features/status/health/problems.ts';
 import { uncheckedText, type Verdict } from '#agent/features/status/health/verdict.ts';
 import { formatHostPort } from '#core/terminal/address.ts';

@@ -172,10 +172,10 @@ describe('the mesh-wide list', () => {
     expect(clocks([now, now + 20 * DAY], [node, unset])).toEqual(['critical b: the clock is 20 d ahead of the other nodes', 'notice b: ']);
   });
   it("takes the majority's time in place of a wrong clock of its own", () => {
-    const agreed = (...walls) =>
+    const agreed = (own, ...walls) =>
       agreedWall(
-        walls.map((wall, index) => ({ node: [node, other, third][index], wall })),
-        walls[0],
+        { node, wall: own },
+        walls.map((wall, index) => ({ node: [other, third][index], wall })),
       );
     expect([agreed(now - 21 * DAY, now, now), agreed(now + 5, now, now + 40 * DAY), agreed(0, now), agreed(now, now + DAY)]).toEqual([now, now + 5, now, now]);
   });
