@@ -10,7 +10,7 @@ const alone = ['first-minute', 'hostile-load', 'lab/lab', 'mesh-11', 'phys-02', 
 const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
-const SLOW = /\/test\/(?:sim\/)?[^/]+$|\/journeys\/(?:installation|mishaps|provisioning|workloads)/;
+const SLOW = /\/test\/(?:sim\/)?[^/]+$|\/mishaps\b|\/journeys\/(?:installation|provisioning|workloads)/;
 
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {

@@ -6,8 +6,11 @@ import { apart, introduce, makeSwitch, plug } from '#bench/membership/lan.ts';
 import { robonetCluster } from '#bench/membership/robonet.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
+import { runChecked } from '#test/lan/lab/command.ts';
 import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
+import { useEveryFeature } from './every-feature.ts';
 import type { ScatterRow } from './scatter.ts';
 
 const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
@@ -41,6 +44,10 @@ try {
     await measure('`robonet run --all -- true`', () => runAll(client)),
   ];
   process.stdout.write(`${JSON.stringify(rows)}\n`);
+  // The store needs a second node with its key.
+  for (const { name } of ports.slice(1, 3)) await runChecked([robonetProgram(), '--socket', client.path, 'node', 'verify', name]);
+  await useEveryFeature(client.path, LAB_DIRECTORY);
+  await allUp(client, ports.length);
 } finally {
   await cluster.stop();
 }
