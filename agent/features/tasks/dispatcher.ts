@@ -338,7 +338,9 @@ export class Dispatcher {
   }
 
   async #dismiss(id: string, node: string, attempt: number, ends: boolean): Promise<void> {
-    const heard = await this.#parts.peers.ask(node, 'task.dismiss', { id, attempt, ends }).catch(notAnswered);
+    const { peers } = this.#parts;
+    // This node loses an attempt only when its agent restarts, which has ended it.
+    const heard = await (node === peers.self.aid ? Promise.resolve({}) : peers.ask(node, 'task.dismiss', { id, attempt, ends }).catch(notAnswered));
     if (heard !== null) this.#step({ kind: 'dismissed', id, node, attempt });
   }
 

@@ -84,7 +84,7 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'request' | 'record'>
     record: ({ code }) => void events.push(`${observer} ${code}`),
     request: async (aid, verb, body) => {
       const to = aid.slice(3);
-      if (away.has(to) || away.has(observer)) throw new Fault('RN-MESH-023', `there is no link to ${to}`);
+      if (to === observer || away.has(to) || away.has(observer)) throw new Fault('RN-MESH-023', `there is no link to ${to}`);
       if (verb === 'task.start' && losing.delete(to)) {
         away.add(to);
         setTimeout(() => away.delete(to), 700);
@@ -409,6 +409,7 @@ describe('a node that is lost while it runs something', () => {
       open(name);
       expect(await outcome(at('attic'), second.id)).toMatchObject({ state: 'done', exitCode: 0, node: name });
       expect(await outcome(at('attic'), first.id)).toMatchObject({ state: 'unknown' });
+      await expect.poll(async () => (await at('attic').cancel(second.id)).unreached).toEqual([]);
     },
   );
 
