@@ -60,7 +60,9 @@ async function boot(name: string, card: Record<string, string>, options: string[
 
 /** The card's network-config, as cloud-init hands it to netplan and netplan to wpa_supplicant. */
 async function wifiOf(board: Host): Promise<string> {
-  await board.check('cloud-init devel net-convert -p /boot/firmware/network-config -k yaml -D debian -O netplan -d /root/net'.split(' '));
+  await board.check('cloud-init devel net-convert -p /boot/firmware/network-config -k yaml -D debian -O netplan -d /'.split(' '));
+  // cloud-init 25 writes to /etc/netplan, whatever the target folder is.
+  await board.check(['sh', '-ec', 'mkdir -p /root/net/etc; cp -a /etc/netplan /root/net/etc']);
   await board.check(['netplan', 'generate', '--root-dir', '/root/net']);
   return board.readFile('/root/net/run/netplan/wpa-wlan0.conf');
 }
