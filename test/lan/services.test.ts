@@ -61,7 +61,9 @@ test('a rollback after a restart undoes the update before it', async () => {
 });
 
 test('a drain does not end while a service that it moved is failing', async () => {
-  await sh(`robonet service run fussy --on pi -- sh -c 'test "$(uname -n)" = pi && exec sleep 600'; robonet service update fussy --on pi --on box`);
+  // It starts on pi with no earlier version, to which a failure would roll it back.
+  await sh(`robonet node drain box; robonet service run fussy --on pi --on box -- sh -c 'test "$(uname -n)" = pi && exec sleep 600'`);
+  await sh('robonet node drain box --undo');
   await eventually('robonet service list fussy --check');
   await sh('robonet node drain pi --no-wait');
   await eventually('robonet node drain pi --no-wait 2>&1 | grep "service fussy has moved, but is failing on box"');
