@@ -131,12 +131,16 @@ async function* exchange(
   const headers = body === undefined ? { 'content-type': 'application/json' } : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
   const sent = request({ ...via, path: url, method: input === undefined ? 'GET' : 'POST', headers });
   if (session !== undefined) sent.setHeader(SESSION_HEADER, session);
+  let abandon: (error: unknown) => void;
   const responded = new Promise<IncomingMessage>((resolve, reject) => {
+    abandon = reject;
     sent.on('response', resolve).on('error', (error) => reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote)));
   });
   let failure: unknown;
   const fail = (error: unknown): void => {
     failure ??= error;
+    // A request that still waits for a connection emits no error.
+    abandon(error);
     sent.destroy();
   };
   const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));

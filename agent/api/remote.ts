@@ -1,6 +1,4 @@
 /** Carries the API to a member of a saved mesh. A command stays with the member that answered first. */
-import { Agent } from 'node:http';
-import type { Duplex } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -15,6 +13,7 @@ import type { Signer } from '#mesh/driver/operator/signer.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { type Address, addressText, parseAddress } from '#mesh/membership/address-policy.ts';
+import { ChannelPool } from './channel-pool.ts';
 import type { Endpoint } from './client.ts';
 
 /** A member admits few handshakes from one address at a time, and parallel commands share that limit. */
@@ -106,38 +105,5 @@ async function discover(meshId: string): Promise<readonly Address[]> {
       .flatMap(({ txt, from, port }) => (decodeTxt(txt)?.meshTag === meshId.slice(0, 16) ? [{ host: from, port: port ?? MESH_PORT }] : []));
   } finally {
     await browser.close();
-  }
-}
-
-/** Reuses idle channels, and opens further ones one at a time. */
-class ChannelPool extends Agent {
-  readonly #open: () => Promise<Duplex>;
-  #first: Duplex | undefined;
-  #opening: Promise<void> = Promise.resolve();
-
-  constructor(first: Duplex, open: () => Promise<Duplex>) {
-    super({ keepAlive: true });
-    this.#first = first;
-    this.#open = open;
-  }
-
-  override createConnection(_options: unknown, created?: (error: Error | null, stream: Duplex) => void): Duplex | undefined {
-    const first = this.#first;
-    this.#first = undefined;
-    if (first?.destroyed === false) return first;
-    this.#opening = this.#opening.then(this.#open).then(
-      (channel) => created?.(null, channel),
-      (error: unknown) => created?.(error as Error, undefined as never),
-    );
-    return undefined;
-  }
-
-  // The defaults call methods that only TCP sockets have.
-  override keepSocketAlive(): boolean {
-    return true;
-  }
-
-  override reuseSocket(channel: Duplex): void {
-    channel.removeAllListeners('error').on('error', () => channel.destroy());
   }
 }

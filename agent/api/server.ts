@@ -2,6 +2,7 @@
  * Serves the local API on a UNIX socket that only root and the socket's group may use (docs/internals/decisions/0002). Checks every body,
  * answers faults with their code, streams events with bounded backlog. Decides nothing itself.
  */
+import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -62,9 +63,10 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   const streams = new Set<ServerResponse>();
   // Uploads may take longer than Node's default request timeout.
   const server = createServer({ requestTimeout: 0, maxHeaderSize: 2 * BODY_BYTES_MAX }, (request, response) => {
-    serve(request, response, options, streams).catch((error: unknown) => {
-      answerError(response, error);
-    });
+    void serve(request, response, options, streams)
+      .catch((error: unknown) => answerError(response, error))
+      // An unread body would block the next request on this connection.
+      .finally(() => request.resume());
   });
   server.on('clientError', (_error, socket) => socket.destroy());
   await listen(server, path);
@@ -121,7 +123,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
   if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true) response.setHeader(WRITE_HEADER, '1');
-  const result = await route.invoke(input, { principal, signal: disconnected.signal, body });
+  const result = await route.invoke(input, { principal, signal: disconnected.signal, body, hasBody: header !== undefined });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
 }
@@ -136,7 +138,7 @@ async function sendStream(response: ServerResponse, kind: keyof typeof STREAM_TY
 async function readBody(request: IncomingMessage): Promise<unknown> {
   const parts: Buffer[] = [];
   let length = 0;
-  for await (const part of request) {
+  for await (const part of request.iterator({ destroyOnReturn: false })) {
     if (!Buffer.isBuffer(part)) continue;
     length += part.length;
     if (length > BODY_BYTES_MAX) throw new Fault('RN-AGENT-008', `the request is larger than ${String(BODY_BYTES_MAX)} bytes`);
@@ -146,6 +148,7 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
 }
 
 function parseInput(bytes: Buffer): unknown {
+  if (!isUtf8(bytes)) throw new Fault('RN-AGENT-008', 'the request is not UTF-8', { next: 'Encode the JSON as UTF-8.' });
   try {
     return JSON.parse(bytes.toString('utf8'));
   } catch (error) {

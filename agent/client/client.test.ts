@@ -34,6 +34,31 @@ test('an operator uploads, downloads and makes calls in parallel', async () => {
   await expect(mesh.call('leave')).rejects.toMatchObject({ code: 'RN-MESH-131' });
 });
 
+test('an operator makes more calls at once than a member has connections, and each keeps its time limit', async () => {
+  const mesh = connect({ env: agent.operator });
+  const many = (call) => Promise.allSettled(Array.from({ length: 200 }, call));
+  expect(new Set((await many(() => mesh.call('kv.list'))).map(({ status }) => status))).toEqual(new Set(['fulfilled']));
+  const { task } = await mesh.call('run', { command: ['sleep', '600'] });
+  const waits = await many(() => mesh.call('tasks.result', { task: task.id }, { timeoutMs: 100 }));
+  expect(new Set(waits.map(({ reason }) => reason?.code))).toEqual(new Set(['RN-AGENT-002']));
+  await mesh.call('task-cancel', { task: task.id });
+});
+
+test('a refused input changes nothing, and does not block the next call', async () => {
+  const mesh = connect({ env: agent.operator });
+  await mesh.call('objects.put', { name: 'kept' }, { body: 'content' });
+  for (const [method, input, body, cause] of [
+    ['kv.put', { key: 'a', value: 'x'.repeat(2e6) }, undefined, 'larger than'],
+    ['kv.put', { key: 'a', value: '\ud83d' }, undefined, 'Unicode'],
+    ['objects.put', { name: 'kept', unknown: 1 }, Buffer.alloc(2e6), 'unknown'],
+    ['objects.put', { name: 'kept' }, undefined, 'would empty'],
+  ]) {
+    await expect(mesh.call(method, input, { body })).rejects.toThrow(cause);
+    expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'kept' }))).toString()).toBe('content');
+  }
+  expect(await mesh.call('objects.put', { name: 'kept' }, { body: '' })).toMatchObject({ size: 0 });
+});
+
 test('tasks.result separates the two streams, and waits no longer than asked', async () => {
   const mesh = connect({ env: agent.local });
   const start = async (script) => ({ task: (await mesh.call('run', { command: ['sh', '-c', script] })).task.id });

@@ -139,6 +139,8 @@ export interface ApiContext {
   readonly signal: AbortSignal;
   /** Raw bytes sent with the request; empty unless the caller passed a body. Throws if the upload is cut off. */
   readonly body: AsyncIterable<Uint8Array>;
+  /** Whether the caller passed a body, even an empty one. */
+  readonly hasBody: boolean;
 }
 
 export interface RpcContext {

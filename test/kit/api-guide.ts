@@ -69,7 +69,7 @@ export async function followApiGuide(project: string, { local, operator }: Await
     );
 
   expect(await run(local, 'bash', '-ec', example('bash'))).toMatch(/"key":"garden\/pump","value":"on"[^]*\nwater at six\n$/);
-  expect(await run(local, 'python3', '-c', example('python'))).toBe('attic 0 Linux\n\n');
+  expect(await run(local, 'python3', '-c', example('python'))).toBe('attic done 0 Linux\n\n');
 
   writeFileSync(join(project, 'example.mts'), example('ts'));
   writeFileSync(join(project, 'mistakes.mts'), MISTAKES);

@@ -44,7 +44,8 @@ export const contract = {
           ttlMs: z.int().min(STORE_LIMITS.leaseMsMin).max(STORE_LIMITS.leaseMsMax).optional(),
           dryRun: flag,
         })
-        .refine((input) => input.encoding === 'utf8' || z.base64().safeParse(input.value).success, { path: ['value'], error: 'expected base64' }),
+        .refine((input) => input.encoding === 'utf8' || z.base64().safeParse(input.value).success, { path: ['value'], error: 'expected base64' })
+        .refine((input) => input.value.isWellFormed(), { path: ['value'], error: 'expected Unicode text; send other bytes as base64' }),
       output: written,
     },
     'kv.get': { summary: 'Read a key.', role: 'viewer', risk: 'read', input: z.strictObject({ key, local: flag }), output: entry },

@@ -127,8 +127,14 @@ export function start(platform: Platform): Service<'objects'> {
       },
     },
     api: {
-      'objects.put': async ({ name, attributes, ...options }, { body, principal }) =>
-        (await forWriting(principal)).put(name, body, { ...options, ...(attributes && { attributes: () => attributes }) }),
+      'objects.put': async ({ name, attributes, ...options }, { body, hasBody, principal }) => {
+        const objects = await forWriting(principal);
+        if (!hasBody && (objects.stat(name)?.size ?? 0) > 0)
+          throw new Fault(errors['RN-OBJECT-005'], `the request has no upload, and would empty "${name}"`, {
+            next: 'Send the content as the body, and the input in the header `robonet-input`. The body may be empty.',
+          });
+        return objects.put(name, body, { ...options, ...(attributes && { attributes: () => attributes }) });
+      },
       'objects.attributes': async ({ versions }) => {
         const objects = await ifCreated();
         return versions.flatMap((version) => {
