@@ -70,8 +70,13 @@ export function start(platform: Platform): Service<'status'> {
       ...verdictOf(status, checks.current(maxAgeMs), Date.now(), ports),
     };
   };
+  let checkedIndex: number | undefined;
   const checkedAnswer = async (): Promise<StatusAnswer> => {
-    const [ports] = await Promise.all([offlinePorts.read(), checks.refresh(() => FRESH_MS)]);
+    // A change to the mesh may have ended a problem that an earlier answer reports.
+    const index = node.status().mesh?.commitIndex;
+    const maxAgeMs = index === checkedIndex ? FRESH_MS : 0;
+    checkedIndex = index;
+    const [ports] = await Promise.all([offlinePorts.read(), checks.refresh(() => maxAgeMs)]);
     return answer(Infinity, ports);
   };
   return {
