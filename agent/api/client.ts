@@ -19,6 +19,8 @@ export const SOCKET_PATH = '/run/robonet/agent.sock';
 
 const READ_BYTES = 512 * 1024;
 const NODE_MS_MAX = 5_000;
+/** A longer timer would fire at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Shared by all connections, because each read is copied at once. */
 let readBuffer: Buffer | undefined;
@@ -145,7 +147,7 @@ async function* exchange(
   };
   const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));
   const expire = (): void => fail(new Fault('RN-AGENT-002', `the agent did not respond within ${formatDuration(timeoutMs)}`));
-  const timer = timeoutMs > 0 ? setTimeout(expire, timeoutMs) : undefined;
+  const timer = timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX ? setTimeout(expire, timeoutMs) : undefined;
   signal?.addEventListener('abort', interrupt, { once: true });
   if (body === undefined) sent.end(JSON.stringify(input));
   else upload(body, sent).catch(fail);

@@ -123,7 +123,8 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
   if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true) response.setHeader(WRITE_HEADER, '1');
-  const result = await route.invoke(input, { principal, signal: disconnected.signal, body, hasBody: header !== undefined });
+  const hasBody = header !== undefined && ('content-length' in request.headers || 'transfer-encoding' in request.headers);
+  const result = await route.invoke(input, { principal, signal: disconnected.signal, body, hasBody });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
 }

@@ -1,6 +1,9 @@
+import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { updateContexts } from '#mesh/driver/operator/contexts.ts';
 import { writeClient } from '#scripts/packages/npm-client.ts';
@@ -46,16 +49,21 @@ test('an operator makes more calls at once than a member has connections, and ea
 
 test('a refused input changes nothing, and does not block the next call', async () => {
   const mesh = connect({ env: agent.operator });
-  await mesh.call('objects.put', { name: 'kept' }, { body: 'content' });
+  const stream = Readable.from([Buffer.from('content')]);
+  await mesh.call('objects.put', { name: 'kept' }, { body: stream, timeoutMs: Infinity });
   for (const [method, input, body, cause] of [
     ['kv.put', { key: 'a', value: 'x'.repeat(2e6) }, undefined, 'larger than'],
     ['kv.put', { key: 'a', value: '\ud83d' }, undefined, 'Unicode'],
     ['objects.put', { name: 'kept', unknown: 1 }, Buffer.alloc(2e6), 'unknown'],
     ['objects.put', { name: 'kept' }, undefined, 'would empty'],
+    ['objects.put', { name: 'kept' }, stream, 'already passed'],
   ]) {
     await expect(mesh.call(method, input, { body })).rejects.toThrow(cause);
     expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'kept' }))).toString()).toBe('content');
   }
+  const input = `robonet-input: ${Buffer.from('{"name":"kept"}').toString('base64url')}`;
+  const curl = ['-X', 'POST', '--unix-socket', agent.local.ROBONET_SOCKET, '-H', input, 'http://agent/v1/objects.put'];
+  expect((await promisify(execFile)('curl', curl)).stdout).toContain('would empty');
   expect(await mesh.call('objects.put', { name: 'kept' }, { body: '' })).toMatchObject({ size: 0 });
 });
 

@@ -5,6 +5,8 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { Connections } from './connections.ts';
 import type { CallOptions, Connect, IsRobonetError } from './types.ts';
 
+const usedBodies = new WeakSet<object>();
+
 export const isRobonetError: IsRobonetError = isFault;
 
 export const connect: Connect = (options = {}) => {
@@ -35,6 +37,14 @@ export const connect: Connect = (options = {}) => {
 
 function clientOptions({ signal, timeoutMs = 0, body }: CallOptions = {}): ClientOptions {
   if (signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
-  const chunks = typeof body === 'string' || body instanceof Uint8Array ? Readable.from([Buffer.from(body)]) : body;
-  return { timeoutMs, ...(signal && { signal }), ...(chunks && { body: chunks }) };
+  return { timeoutMs, ...(signal && { signal }), ...(body !== undefined && { body: chunksOf(body) }) };
+}
+
+/** A retry with the same stream would upload only what the first call left of it. */
+function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Array> {
+  if (typeof body === 'string' || body instanceof Uint8Array) return Readable.from([Buffer.from(body)]);
+  if (usedBodies.has(body))
+    throw new Fault('RN-AGENT-008', 'this body was already passed to another call', { next: 'Open the stream again for each attempt.' });
+  usedBodies.add(body);
+  return body;
 }
