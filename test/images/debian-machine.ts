@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { machineTree } from '../lan/lab/base-tree.ts';
 import { runChecked } from '../lan/lab/command.ts';
 import { dropRoot, makeRoot } from '../lan/lab/host/root.ts';
-import { Machine } from './machine.ts';
+import { FOR_EMULATION, Machine } from './machine.ts';
 
 export interface DebianMachineOptions {
   readonly name: string;
@@ -34,14 +34,6 @@ ExecStart=sh -ec 'modprobe virtio_net; ip address add 10.77.0.${number}/24 dev e
 [Install]
 WantedBy=multi-user.target
 `;
-
-const FOR_EMULATION = [
-  // QEMU keeps translated code by its address, and would translate every program anew at each start.
-  'norandmaps',
-  'mitigations=off cryptomgr.notests init_on_alloc=0 transparent_hugepage=never audit=0',
-  // A busy host stalls the machine for longer than the kernel and systemd expect.
-  'nowatchdog no_timer_check tsc=reliable systemd.default_timeout_start_sec=900',
-].join(' ');
 
 export async function makeDebianMachine({ name, number, bridge, authorizedKey }: DebianMachineOptions, folder: string): Promise<Machine> {
   const base = await machineTree();

@@ -38,6 +38,18 @@ export interface MachineOptions {
 const UEFI = '/usr/share/OVMF/OVMF_CODE_4M.fd';
 const UEFI_VARIABLES = '/usr/share/OVMF/OVMF_VARS_4M.fd';
 
+/** Kernel arguments. */
+export const FOR_EMULATION = [
+  // QEMU keeps translated code by its address, and would translate every program anew at each start.
+  'norandmaps',
+  'mitigations=off cryptomgr.notests init_on_alloc=0 transparent_hugepage=never audit=0',
+  // A busy host stalls the machine for longer than the kernel and systemd expect.
+  'nowatchdog no_timer_check tsc=reliable systemd.default_timeout_start_sec=900',
+].join(' ');
+
+/** The same as `norandmaps`, for a machine whose boot loader chooses the kernel arguments. */
+const FIXED_ADDRESSES = 'type=11,value=io.systemd.credential:sysctl.extra=kernel.randomize_va_space=0';
+
 /** Whether this machine can run its own processor's programs at full speed in a virtual one. */
 export function hasKvm(kind: MachineKind): boolean {
   if ((kind === 'arm64') !== (process.arch === 'arm64')) return false;
@@ -99,10 +111,10 @@ export class Machine {
     const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux } = this.#options;
     const isArm = kind === 'arm64';
     // Programs use AVX where they find it, and emulated AVX is slower than plain instructions. Nehalem has none.
-    const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : linux ? 'Nehalem' : 'max'];
+    const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'Nehalem'];
     const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
     const words = [
-      ...(isArm ? ['-M', 'virt'] : ['-M', 'q35']),
+      ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES]),
       ...speed,
       ...['-smp', String(processors), '-m', String(memoryMebibytes), '-display', 'none', '-monitor', 'none', '-no-reboot'],
       ...this.#start,
@@ -160,6 +172,6 @@ export class Machine {
     const line = (await text('cmdline.txt')).trim().replaceAll(/console=ttyS1\S*/g, 'console=ttyAMA0');
     // On a busy machine the emulated one finds its serial line later than systemd waits for it, and would show nothing.
     const patience = 'systemd.default_device_timeout_sec=900';
-    return ['-kernel', join(this.#folder, 'kernel'), '-initrd', join(this.#folder, 'initrd'), '-append', `${line} ${patience}`];
+    return ['-kernel', join(this.#folder, 'kernel'), '-initrd', join(this.#folder, 'initrd'), '-append', `${line} ${FOR_EMULATION} ${patience}`];
   }
 }
