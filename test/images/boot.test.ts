@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { record } from '../lan/lab/report.ts';
 import { waitFor } from '../lan/lab/wait-for.ts';
 import { cardsFrom } from '../lan/stage/card.ts';
@@ -36,7 +36,6 @@ const lan = useLan(
 let folder = '';
 let router: { readonly child: { kill(signal: NodeJS.Signals): unknown } } | undefined;
 const machines: Machine[] = [];
-const members = ['laptop'];
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'robonet-boards-'));
@@ -84,7 +83,9 @@ describe.each([
       machine.powerOn();
       await machine.shows(FOREIGN_ANSWERED, STARTED_WITHIN_MS, cut);
       await lan.host('laptop').replug();
-      members.push(name);
+      const members = ['laptop', name];
+      // Also after a failure, because the next machine expects to be the only other member.
+      onTestFinished(async () => void (await lan.host('laptop').run(['robonet', 'node', 'forget', name])));
       await waitForMembers(lan.host('laptop'), members, async () => machine.evidence(), STARTED_WITHIN_MS);
       expect(machine.console.match(/roboNet: the card is sound/g), 'checked at the first start alone').toHaveLength(1);
       const joinedMs = Math.round(performance.now() - startedAt);
@@ -115,8 +116,6 @@ describe.each([
         expect(await lan.host('laptop').check(onBoard(address, 'systemctl is-active systemd-timesyncd'))).toBe('active\n');
         expect(await lan.host('laptop').check(['getent', 'ahostsv4', `${name}.local`])).toContain(address);
       }
-      await robonetOk(lan.host('laptop'), ['node', 'forget', name]);
-      members.pop();
     },
   );
 });
