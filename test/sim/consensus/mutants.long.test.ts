@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { breakRule, MUTANTS } from './mutants.ts';
 
+/** Searched in order, because any change to the protocol or the generator moves a fault to other seeds. */
+const SEEDS = Array.from({ length: 1_000 }, (_, index) => index + 1);
+
 describe('the simulator sees a broken machine', () => {
   it('the bundled machine with nothing broken passes', async () => {
     const whole = await breakRule(undefined, 'mixed');
@@ -8,10 +11,10 @@ describe('the simulator sees a broken machine', () => {
   });
 
   for (const mutant of MUTANTS) {
-    it(`${mutant.rule}: ${mutant.name}`, async () => {
+    it(`${mutant.rule}: ${mutant.name}`, { timeout: 600_000 }, async () => {
       const broken = await breakRule(mutant, mutant.class);
-      const { violations } = broken.run(mutant.seed);
-      expect(violations.map(({ checker }) => checker)).toContainEqual(expect.stringMatching(new RegExp(`^(${mutant.checkers.join('|')})$`)));
+      const isNoticed = (seed) => broken.run(seed).violations.some(({ checker }) => mutant.checkers.includes(checker));
+      expect(SEEDS.find(isNoticed)).toBeDefined();
     });
   }
 });

@@ -18,8 +18,6 @@ export interface Mutant {
   readonly changes: readonly { readonly from: string; readonly to: string }[];
   /** Where it shows. */
   readonly class: TraceClass;
-  /** A seed in which it does, found by looking; to be looked for again when the generator draws otherwise. */
-  readonly seed: number;
   /** Who notices. */
   readonly checkers: readonly string[];
 }
@@ -33,7 +31,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/node.ts',
     changes: [change('const { confirmed } = this.storage;', 'const confirmed = this.storage.issued;')],
     class: 'disk',
-    seed: 1,
     checkers: ['quorum-on-disk', 'one-vote-per-term', 'leader-completeness'],
   },
   {
@@ -42,7 +39,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/lead.ts',
     changes: [change('node.persisted, ({ match }) => match', 'node.log.lastIndex, ({ match }) => match')],
     class: 'disk',
-    seed: 1,
     checkers: ['quorum-on-disk'],
   },
   {
@@ -51,7 +47,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/election.ts',
     changes: [change('  becomePreCandidate(node);\n  const', '  return stand(node, false);\n  const')],
     class: 'partition',
-    seed: 1,
     checkers: ['asked-before-standing'],
   },
   {
@@ -60,7 +55,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/election.ts',
     changes: [change("return node.role === 'leader' || node.now.mono - node.heardAt < node.timing.electionMsMin;", 'return false;')],
     class: 'partition',
-    seed: 1,
     checkers: ['one-lease'],
   },
   {
@@ -69,7 +63,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/election.ts',
     changes: [change('return isAsNew(end, node.log.end) && (', 'return (true || ')],
     class: 'crash',
-    seed: 3,
     checkers: ['leader-completeness', 'state-machine-safety'],
   },
   {
@@ -78,7 +71,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/lead.ts',
     changes: [change('if (index <= node.commit || node.log.termAt(index) !== node.term) return;', 'if (index <= node.commit) return;')],
     class: 'churn',
-    seed: 143,
     checkers: ['leader-completeness', 'state-machine-safety'],
   },
   {
@@ -87,7 +79,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/lead.ts',
     changes: [change('  leading.lease.forfeit();\n', '')],
     class: 'clock',
-    seed: 23,
     checkers: ['one-lease'],
   },
   {
@@ -102,7 +93,6 @@ export const MUTANTS: readonly Mutant[] = [
       ),
     ],
     class: 'change',
-    seed: 18,
     checkers: ['one-change-at-a-time', 'leader-completeness', 'state-machine-safety', 'one-leader-per-term'],
   },
   {
@@ -111,7 +101,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'config/configuration.ts',
     changes: [change('return Math.floor(voters / 2) + 1;', 'return Math.ceil(voters / 2);')],
     class: 'partition',
-    seed: 18,
     checkers: ['one-leader-per-term', 'state-machine-safety', 'leader-completeness', 'one-lease'],
   },
   {
@@ -120,7 +109,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/node.ts',
     changes: [change('this.isAlone || this.now.mono >= this.abstainUntil', 'true')],
     class: 'partition',
-    seed: 21,
     checkers: ['one-lease'],
   },
   {
@@ -134,7 +122,6 @@ export const MUTANTS: readonly Mutant[] = [
       ),
     ],
     class: 'disk',
-    seed: 43,
     checkers: ['leader-completeness', 'state-machine-safety', 'one-vote-per-term', 'one-leader-per-term'],
   },
   {
@@ -146,7 +133,6 @@ export const MUTANTS: readonly Mutant[] = [
       change('    if (last === null) return null;', '    if (last !== null || now.mono > 0) return null;'),
     ],
     class: 'clock',
-    seed: 7,
     checkers: ['one-lease'],
   },
   {
@@ -155,7 +141,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'lease/lease.ts',
     changes: [change('return Math.max(0, this.#timing.leaseMs - mono);', 'return Math.max(0, 2.2 * this.#timing.leaseMs - mono);')],
     class: 'partition',
-    seed: 13,
     checkers: ['one-lease'],
   },
   {
@@ -166,7 +151,6 @@ export const MUTANTS: readonly Mutant[] = [
       change('leading.reads.push({ id, round: leading.lease.round, index: node.commit });', 'leading.reads.push({ id, round: 0, index: node.commit });'),
     ],
     class: 'clock',
-    seed: 10,
     checkers: ['linearizable'],
   },
   {
@@ -175,7 +159,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/apply.ts',
     changes: [change('duplicateOf = node.proposals.indexOf(key) ?? null;', 'duplicateOf = null;')],
     class: 'crash',
-    seed: 6,
     checkers: ['applied-once', 'linearizable'],
   },
   {
@@ -184,7 +167,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/lead.ts',
     changes: [change('return node.leading !== null && node.commit >= node.leading.firstIndex;', 'return node.leading !== null;')],
     class: 'crash',
-    seed: 33,
     checkers: ['linearizable', 'leader-completeness'],
   },
   {
@@ -193,7 +175,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'config/configuration.ts',
     changes: [change(' || voters.length > LIMITS.votersMax', ''), change(' || voterCount > LIMITS.votersMax', '')],
     class: 'change',
-    seed: 65,
     checkers: ['voter-cap'],
   },
 ];
