@@ -38,12 +38,12 @@ export interface Ended {
 }
 
 /** Run a program to its end. */
-export async function run(command: readonly string[], environment: Readonly<Record<string, string>> = {}): Promise<Ended> {
+export async function run(command: readonly string[], environment: Readonly<Record<string, string>> = {}, timeoutMs = runTimeoutMs): Promise<Ended> {
   const [program = '', ...words] = command;
   const child = spawn(program, words, {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...plainEnvironment(), ...environment },
-    timeout: runTimeoutMs,
+    timeout: timeoutMs,
     killSignal: 'SIGKILL',
   });
   let stdout = '';

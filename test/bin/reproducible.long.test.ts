@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { dist, root, run } from '#test/bin/executables.ts';
 
+const BUILD_MS_MAX = 300_000;
 const sources = ['core', 'mesh', 'provisioner', 'agent', 'hw-profiles', 'scripts', 'package.json', 'package-lock.json', 'tsconfig.json'];
 
-test('a build in another folder gives the same bytes, and needs no network once the bases are cached', async () => {
+test('a build in another folder gives the same bytes, and needs no network once the bases are cached', { timeout: 2 * BUILD_MS_MAX }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-elsewhere-'));
   try {
     for (const name of sources) await cp(join(root, name), join(folder, name), { recursive: true });
@@ -22,7 +23,8 @@ test('a build in another folder gives the same bytes, and needs no network once 
     // A namespace with no interface but a dead loopback: a build that reached for the network would fail.
     const isRoot = process.getuid?.() === 0;
     const offline = isRoot ? ['unshare', '--net'] : [];
-    const { code, stderr } = await run([...offline, process.execPath, join(folder, 'scripts', 'build.ts'), '--only', 'agent-x64,agent-arm64'], environment);
+    const build = [...offline, process.execPath, join(folder, 'scripts', 'build.ts'), '--only', 'agent-x64,agent-arm64'];
+    const { code, stderr } = await run(build, environment, BUILD_MS_MAX);
     expect(stderr).not.toContain('fetching');
     expect(code).toBe(0);
     for (const name of ['robonet-linux-x64', 'robonet-linux-arm64', 'robonet-linux-x64.gz', 'robonet-linux-arm64.gz']) {
