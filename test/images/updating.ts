@@ -40,8 +40,9 @@ export async function cutWhileUpdating(
   await updating.ended;
   machine.powerOn();
   const back = await waitFor('it is a member again', { withinMs, everyMs: 3_000, evidence: () => machine.evidence() }, async () => {
-    const said = await laptop.check(onBoard(address, '[ ! -e /var/lib/robonet/trial ] && robonet status --json'), { timeoutMs: withinMs });
-    const status: StatusAnswer = JSON.parse(said);
+    // `status` exits with 1, because the board's clock is wrong.
+    const { stdout } = await laptop.run(onBoard(address, '[ ! -e /var/lib/robonet/trial ] && robonet status --json'), { timeoutMs: withinMs });
+    const status: StatusAnswer = JSON.parse(stdout);
     return status.state === 'member' ? status.agent.build : undefined;
   });
   return { runs: back.value, either: [agent.build, NEXT] };
