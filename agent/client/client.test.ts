@@ -49,14 +49,17 @@ test('an operator makes more calls at once than a member has connections, and ea
 
 test('a refused input changes nothing, and does not block the next call', async () => {
   const mesh = connect({ env: agent.operator });
-  const stream = Readable.from([Buffer.from('content')]);
+  const [stream, hashed] = [1, 2].map(() => Readable.from([Buffer.from('content')]));
+  await hashed.toArray();
   await mesh.call('objects.put', { name: 'kept' }, { body: stream, timeoutMs: Infinity });
   for (const [method, input, body, cause] of [
     ['kv.put', { key: 'a', value: 'x'.repeat(2e6) }, undefined, 'larger than'],
     ['kv.put', { key: 'a', value: '\ud83d' }, undefined, 'Unicode'],
     ['objects.put', { name: 'kept', unknown: 1 }, Buffer.alloc(2e6), 'unknown'],
     ['objects.put', { name: 'kept' }, undefined, 'would empty'],
-    ['objects.put', { name: 'kept' }, stream, 'already passed'],
+    ['objects.put', { name: 'kept' }, stream, 'already read'],
+    ['objects.put', { name: 'kept' }, hashed, 'already read'],
+    ['objects.put', { name: 'kept' }, new Blob(['a']), 'must be a string'],
   ]) {
     await expect(mesh.call(method, input, { body })).rejects.toThrow(cause);
     expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'kept' }))).toString()).toBe('content');

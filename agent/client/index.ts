@@ -40,11 +40,13 @@ function clientOptions({ signal, timeoutMs = 0, body }: CallOptions = {}): Clien
   return { timeoutMs, ...(signal && { signal }), ...(body !== undefined && { body: chunksOf(body) }) };
 }
 
-/** A retry with the same stream would upload only what the first call left of it. */
+/** A stream that an earlier call or the program has read would upload only its rest. */
 function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Array> {
   if (typeof body === 'string' || body instanceof Uint8Array) return Readable.from([Buffer.from(body)]);
-  if (usedBodies.has(body))
-    throw new Fault('RN-AGENT-008', 'this body was already passed to another call', { next: 'Open the stream again for each attempt.' });
+  if (!(Symbol.asyncIterator in Object(body)))
+    throw new Fault('RN-AGENT-008', 'a body must be a string, a Uint8Array or a stream of bytes', { next: 'Convert it, for example with `blob.stream()`.' });
+  if (usedBodies.has(body) || Readable.isDisturbed(body as Readable))
+    throw new Fault('RN-AGENT-008', 'this body was already read, or passed to another call', { next: 'Open the stream again for each attempt.' });
   usedBodies.add(body);
   return body;
 }
