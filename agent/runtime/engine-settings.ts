@@ -10,11 +10,6 @@ export const LONG_RUN_FLAGS: readonly string[] = [
   '--no-allocation-site-pretenuring',
   // A codec consists of many small reader and writer calls, more than the default budget (920) inlines.
   '--max-inlined-bytecode-size-cumulative=4000',
-  // The middle tiers compile every periodic task, and V8 never frees that code. Hot code still gets the optimising compiler.
-  '--no-sparkplug',
-  '--no-maglev',
-  // Frees the bytecode of functions that have not run for this many full collections. The default is 6.
-  '--bytecode-old-age=2',
   BUFFER_COLLECTION_FLAG,
 ];
 
