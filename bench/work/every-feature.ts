@@ -1,4 +1,4 @@
-/** Uses each feature that needs no systemd once, through the command line of one agent. */
+/** Uses the everyday features once, through the command line of one agent. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runChecked } from '#test/lan/lab/command.ts';

@@ -116,6 +116,7 @@ describe.each([
         expect(await lan.host('laptop').check(onBoard(address, 'systemctl is-active systemd-timesyncd'))).toBe('active\n');
         expect(await lan.host('laptop').check(['getent', 'ahostsv4', `${name}.local`])).toContain(address);
       }
+      await robonetOk(lan.host('laptop'), ['node', 'forget', name]);
     },
   );
 });
