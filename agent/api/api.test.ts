@@ -47,6 +47,8 @@ const handlers: Partial<ApiHandlers> = {
   },
   ping: () => new Promise(() => undefined),
   tasks: () => [],
+  'kv.put': refuse,
+  'objects.put': refuse,
   'heal-report': () => ({ report: null }),
   doctor: () => ({ findings: [], tookMs: 0 }),
 };
@@ -91,7 +93,15 @@ describe('the local API', () => {
     const { server, path } = await serve();
     const curl = (...words) => promisify(execFile)('curl', ['--unix-socket', path, '-d', '{"name":"a"}', 'http://agent/v1/objects.get', ...words]);
     await expect(curl('-H', 'robonet-stream-errors: abort')).rejects.toMatchObject({ code: 18, stdout: 'first half' });
+    expect((await curl('-H', 'robonet-stream-errors: abrot')).stdout).toContain('can only be');
     expect((await curl('--dump-header', '-')).stdout).toContain('robonet-error: ');
+    await server.close();
+  });
+
+  it('answers 400 for input that a handler refuses, and 500 for a bug', async () => {
+    const { server, path } = await serve();
+    expect(await post(path, '/v1/kv.put', '{"key":"a","value":"b"}')).toMatchObject({ status: 400, text: expect.stringContaining('RN-AGENT-019') });
+    expect((await post(path, '/v1/identity', '{}')).status).toBe(500);
     await server.close();
   });
 
@@ -108,6 +118,8 @@ describe('the local API', () => {
     ['an unknown field', '/v1/init', '{"name":"x","admission":"open","trustProfile":"lab","force":true}', 'unknown field force'],
     ['a wrong value', '/v1/invite', '{"role":"king","uses":1,"expiresInMs":1000,"label":null}', 'invalid role: expected one of member, voter, observer'],
     ['what is not JSON', '/v1/status', '{', 'not JSON'],
+    ['what is not UTF-8', '/v1/kv.put', Buffer.from('{"key":"a","value":"\xe9"}', 'latin1'), 'not UTF-8'],
+    ['an upload without its input', '/v1/objects.put', 'water at six', 'the header robonet-input is missing'],
     ['an oversized body', '/v1/status', `"${'x'.repeat(BODY_BYTES_MAX)}"`, 'larger than'],
   ])('%s is refused before it reaches the agent', async (_name, url, body, message) => {
     const { server, path } = await serve();
@@ -168,7 +180,7 @@ describe('a client', () => {
   });
 });
 
-function post(path: string, url: string, body: string): Promise<{ status: number | undefined; text: string }> {
+function post(path: string, url: string, body: string | Buffer): Promise<{ status: number | undefined; text: string }> {
   return new Promise((resolve, reject) => {
     const sent = request({ socketPath: path, path: url, method: 'POST', agent: false }, (response) => {
       let text = '';

@@ -11,8 +11,8 @@ import type { Duplex } from 'node:stream';
 import type { Authority } from '#agent/platform/authority.ts';
 import type { ApiRouter } from '#agent/platform/contract.ts';
 import { validate } from '#agent/platform/validate.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
@@ -24,6 +24,12 @@ import { somebodyListens } from './socket.ts';
 /** Who may use the agent: its own user and group. */
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
+
+const STATUS_BY_EXIT = new Map<ExitCode, number>([
+  [EXIT.usage, 400],
+  [EXIT.badInput, 400],
+  [EXIT.notPermitted, 403],
+]);
 
 const logins = new WeakMap<Duplex, Operator>();
 
@@ -118,12 +124,13 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     });
   authorize(principal, route.spec);
   if (!isCall) return send(response, 200, { v: API_VERSION, result: null });
-  const header = request.headers[INPUT_HEADER];
-  const input = validate(route.spec.input, typeof header === 'string' ? parseInput(Buffer.from(header, 'base64url')) : await readBody(request));
+  if ((request.headers[STREAM_ERRORS_HEADER] ?? 'abort') !== 'abort')
+    throw new Fault('RN-AGENT-008', `the header ${STREAM_ERRORS_HEADER} can only be "abort"`, { next: 'Correct it, or leave it out.' });
+  const input = validate(route.spec.input, await readInput(request, route.spec.upload === true));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
   if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true) response.setHeader(WRITE_HEADER, '1');
-  const hasBody = header !== undefined && ('content-length' in request.headers || 'transfer-encoding' in request.headers);
+  const hasBody = INPUT_HEADER in request.headers && ('content-length' in request.headers || 'transfer-encoding' in request.headers);
   const result = await route.invoke(input, { principal, signal: disconnected.signal, body, hasBody });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
@@ -134,6 +141,19 @@ async function sendStream(response: ServerResponse, kind: keyof typeof STREAM_TY
   response.setHeader('content-type', STREAM_TYPES[kind]);
   for await (const item of items) if (!response.write(kind === 'bytes' ? item : `${JSON.stringify(item)}\n`)) await once(response, 'drain', { signal });
   response.end();
+}
+
+async function readInput(request: IncomingMessage, takesUpload: boolean): Promise<unknown> {
+  const header = request.headers[INPUT_HEADER];
+  if (typeof header === 'string') return parseInput(Buffer.from(header, 'base64url'));
+  try {
+    return await readBody(request);
+  } catch (error) {
+    if (!takesUpload || !isFault(error)) throw error;
+    throw new Fault('RN-AGENT-008', `the header ${INPUT_HEADER} is missing, so the body was read as the input: ${error.message}`, {
+      next: `Send the input in ${INPUT_HEADER}, as JSON in base64url.`,
+    });
+  }
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {
@@ -184,7 +204,7 @@ function answerError(response: ServerResponse, error: unknown): void {
     else response.end();
     return;
   }
-  send(response, report.exit === EXIT.usage ? 400 : report.exit === EXIT.notPermitted ? 403 : 500, { v: API_VERSION, error: report });
+  send(response, STATUS_BY_EXIT.get(report.exit) ?? 500, { v: API_VERSION, error: report });
 }
 
 function send(response: ServerResponse, status: number, document: object): void {
