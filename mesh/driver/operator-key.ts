@@ -1,14 +1,14 @@
 /** The invoking user's operator key. Only command-line programs read it; the agent never does. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { OPERATOR_NAME } from '#mesh/approvals/operators.ts';
 import { decodeOpenSshKey, encodeOpenSshKey, type OpenSshKey } from './operator/openssh-key.ts';
 import { type Signer, unlock } from './operator/signer.ts';
-import { account, asInvokingUser, type Environment } from './operator/user-folder.ts';
+import { account, asInvokingUser, type Environment, operatorKeyPath } from './operator/user-folder.ts';
 
 const PUBLIC_KEY_TEXT = /^rnop1\.[\w-]{43}$/;
 
@@ -74,7 +74,7 @@ function read(path: string): OperatorKey {
 
 function withKeyFile<Result>(env: Environment, action: (path: string) => Result): Result {
   return asInvokingUser(env, (folder) => {
-    const path = env['ROBONET_OPERATOR_KEY'] || join(folder, 'operator.key');
+    const path = operatorKeyPath(env, folder);
     try {
       return action(path);
     } catch (error) {

@@ -18,7 +18,6 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { ResultFiles } from './result-files.ts';
 import { type SharedInput, spoolInput, teeInput } from './shared-input.ts';
 import { shareOutput } from './shared-output.ts';
 
@@ -119,7 +118,7 @@ async function runWave(
     const resultFiles =
       request.outputs === undefined || request.toStore !== undefined
         ? undefined
-        : new ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
+        : new (await import('./result-files.ts')).ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
     const result = await collect(outputOf(task.id), task, resultFiles).catch(async (error: unknown): Promise<Collected> => {
       if (!signal.aborted) throw error;
       return { task: await endNow(client, task), stdout: '', stderr: '' };

@@ -20,7 +20,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { ResultFiles } from './result-files.ts';
+import type { ResultFiles } from './result-files.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
@@ -121,7 +121,7 @@ async function imageFields(client: AgentClient, invocation: Invocation, context:
 }
 
 async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, invocation: Invocation): Promise<number> {
-  const files = invocation.texts('output').length === 0 || invocation.text('toStore') !== undefined ? undefined : resultFilesOf(task, invocation);
+  const files = invocation.texts('output').length === 0 || invocation.text('toStore') !== undefined ? undefined : await resultFilesOf(task, invocation);
   try {
     return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {
@@ -146,7 +146,8 @@ function timeoutOf(invocation: Invocation): number {
   return timeoutMs;
 }
 
-function resultFilesOf({ id }: TaskView, invocation: Invocation): ResultFiles {
+async function resultFilesOf({ id }: TaskView, invocation: Invocation): Promise<ResultFiles> {
+  const { ResultFiles } = await import('./result-files.ts');
   return new ResultFiles(id, invocation.texts('output'), invocation.text('outputDir') ?? '.');
 }
 
@@ -171,7 +172,7 @@ export async function showTask(invocation: Invocation, context: VerbContext): Pr
     if (!isFault(error, 'RN-AGENT-008')) throw error;
     throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, { cause: error, next: '`robonet tasks` lists the tasks.' });
   });
-  return replay(client, task, context, { live: invocation.flag('follow'), extra: {}, files: resultFilesOf(task, invocation) });
+  return replay(client, task, context, { live: invocation.flag('follow'), extra: {}, files: await resultFilesOf(task, invocation) });
 }
 
 export async function cancelTask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {

@@ -1,5 +1,4 @@
 /** Standard input for several tasks: each gets all of it. */
-import { randomUUID } from 'node:crypto';
 import { openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +27,7 @@ export function spoolInput(source: AsyncIterable<Uint8Array>): SharedInput {
   let reading: Promise<boolean> | undefined;
   const spool = (): number => {
     if (file !== undefined) return file;
-    const path = join(tmpdir(), `robonet-input-${randomUUID()}`);
+    const path = join(tmpdir(), `robonet-input-${crypto.randomUUID()}`);
     file = openSync(path, 'wx+', 0o600);
     unlinkSync(path);
     return file;

@@ -7,6 +7,14 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 export const CONTEXTS_FILE = 'contexts.json';
 
+export function operatorKeyPath(env: Environment, folder: string): string {
+  return env['ROBONET_OPERATOR_KEY'] || join(folder, 'operator.key');
+}
+
+export function hasOperatorKey(env: Environment): boolean {
+  return asInvokingUser(env, (folder) => existsSync(operatorKeyPath(env, folder)));
+}
+
 export function hasContexts(env: Environment): boolean {
   return asInvokingUser(env, (folder) => existsSync(join(folder, CONTEXTS_FILE)));
 }
