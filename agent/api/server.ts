@@ -25,6 +25,9 @@ import { somebodyListens } from './socket.ts';
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
 
+const ORIGIN = 'http://agent';
+/** Needs no URL parser, which costs a twentieth of a short call. */
+const PLAIN_PATH = /^\/v1\/\w[\w.-]*$/;
 const STATUS_BY_EXIT = new Map<ExitCode, number>([
   [EXIT.usage, 400],
   [EXIT.badInput, 400],
@@ -101,13 +104,14 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
 }
 
 async function serve(request: IncomingMessage, response: ServerResponse, options: ApiServerOptions, streams: Set<ServerResponse>): Promise<void> {
-  const url = new URL(request.url ?? '/', 'http://agent');
-  if (request.method === 'GET' && url.pathname === '/v1/events') {
-    stream(url, response, options.events, streams);
+  const target = request.url ?? '/';
+  const path = PLAIN_PATH.test(target) ? target : new URL(target, ORIGIN).pathname;
+  if (request.method === 'GET' && path === '/v1/events') {
+    stream(new URL(target, ORIGIN), response, options.events, streams);
     return;
   }
   const principal = options.authority.ofClient(logins.get(request.socket), request.headers[SESSION_HEADER]?.toString());
-  if (request.method === 'GET' && url.pathname === '/v1/node') {
+  if (request.method === 'GET' && path === '/v1/node') {
     send(response, 200, { v: API_VERSION, result: principal.node });
     return;
   }
@@ -116,7 +120,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     if (!response.writableFinished) disconnected.abort();
   });
   const isCall = request.method === 'POST';
-  const method = (isCall ? /^\/v1\/([\w.-]{1,64})$/ : /^\/v1\/allowed\/([\w.-]{1,64})$/).exec(url.pathname)?.[1];
+  const method = (isCall ? /^\/v1\/([\w.-]{1,64})$/ : /^\/v1\/allowed\/([\w.-]{1,64})$/).exec(path)?.[1];
   const route = method === undefined ? undefined : await options.route(method);
   if (route === undefined)
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
@@ -208,8 +212,9 @@ function answerError(response: ServerResponse, error: unknown): void {
 }
 
 function send(response: ServerResponse, status: number, document: object): void {
-  response.writeHead(status, { 'content-type': 'application/json' });
-  response.end(`${JSON.stringify(document)}\n`);
+  const body = `${JSON.stringify(document)}\n`;
+  response.writeHead(status, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) });
+  response.end(body);
 }
 
 function listen(server: Server, path: string): Promise<void> {
