@@ -1,4 +1,4 @@
-/** One part of the object benchmark, in a network namespace: `inside.ts throughput|scale ROUNDS DIVISOR ROBONET GARAGE`. */
+/** One part of the object benchmark, in a network namespace: `inside.ts throughput|scale ROUNDS DIVISOR ROBONET GARAGE SIZE…`. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { median } from '#bench/statistics.ts';
 import { send } from './client.ts';
 import { type Cluster, startGarage, startRobonet } from './clusters.ts';
 
-const [part, rounds = '1', divisor = '1', robonetProgram = '', garageProgram = ''] = process.argv.slice(2);
+const [part, rounds = '1', divisor = '1', robonetProgram = '', garageProgram = '', ...sizes] = process.argv.slice(2);
 const MIB = 1024 * 1024;
 const LARGE_BYTES = (1024 / Number(divisor)) * MIB;
 const SMALL_COUNT = 10_000 / Number(divisor);
@@ -44,12 +44,12 @@ async function throughput(): Promise<unknown> {
   const idle = resident();
   let extraMb = 0;
   const sampling = setInterval(() => (extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)))), 50);
-  for (let round = 0; round < Number(rounds); round += 1) {
+  for (let round = 0; sizes.includes('large') && round < Number(rounds); round += 1) {
     await measure('large put', async (cluster) => void (await send(cluster, 'PUT', `large${round}`, { length: LARGE_BYTES, pieces: distinctBlocks() })));
     await measure('large get', (cluster) => get(cluster, `large${round}`, LARGE_BYTES));
   }
   clearInterval(sampling);
-  for (let round = 0; round < Number(rounds); round += 1) {
+  for (let round = 0; sizes.includes('small') && round < Number(rounds); round += 1) {
     const keys = keysOf(SMALL_COUNT).map((key) => `${round}/${key}`);
     await measure('small put', (cluster) => forEachLimited(keys, IN_FLIGHT, (key) => put(cluster, key, 4_096)));
     await measure('small get', (cluster) => forEachLimited(keys, IN_FLIGHT, (key) => get(cluster, key, 4_096)));

@@ -16,7 +16,6 @@ try {
     { how: 'ssh over kept connections', host: laptop, line: `printf '%s\\n' ${logins.join(' ')} | xargs -P5 -I{} ${SSH} {} true` },
     { how: 'robonet run --all, on a member', host: member, line: 'robonet run --all -- true' },
     { how: 'robonet run --all, from a laptop', host: laptop, line: 'robonet run --all -- true' },
-    { how: 'start only (--version)', host: member, line: 'robonet --version' },
     { how: 'no tasks (--dry-run), on a member', host: member, line: 'robonet run --all --dry-run -- true' },
     { how: 'no tasks (--dry-run), from a laptop', host: laptop, line: 'robonet run --all --dry-run -- true' },
   ].map((way) => ({ ...way, times: [] as number[] }));
