@@ -11,7 +11,7 @@ import { dial } from './dial.ts';
 import { checkHostKey, hostKeyNames, recordedName, preferredKeyTypes, readKnownHosts, type HostKeyPolicy } from './host-keys.ts';
 import { commandTimeoutMsDefault, handshakeTimeoutMs, keepaliveCountMax, keepaliveIntervalMs, outputBytesMaxDefault } from './limits.ts';
 import { loginHandler, type LoginRecord } from './login.ts';
-import { commandNotStarted, loginRefused, TooManyAttempts } from './login-faults.ts';
+import { commandNotStarted, loginLost, loginRefused, TooManyAttempts } from './login-faults.ts';
 import { AfterMark, remoteLine } from './remote-line.ts';
 import type { Route } from './route.ts';
 import type { Command, CommandResult, SshSession } from './session.ts';
@@ -235,5 +235,5 @@ function loginFault(route: Route, error: unknown, keySeen: boolean, record: Logi
     return loginRefused(route, [tried, ...record.remarks], record.methods);
   }
   if (!keySeen) return new Fault('RN-PROV-033', `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${text}`, { cause: error });
-  return new Fault('RN-PROV-008', `the connection to ${route.name} was lost during the login: ${text}`, { cause: error });
+  return loginLost(route, text, error);
 }

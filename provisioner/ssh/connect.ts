@@ -1,7 +1,8 @@
 /** Opens an SSH session with the transport that can honour the route. */
-import { isFault } from '#core/errors/fault.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { openBuiltin } from './builtin-transport.ts';
-import { concurrentCommandsMax } from './limits.ts';
+import { concurrentCommandsMax, loginRetryDelaysMs } from './limits.ts';
 import { TooManyAttempts } from './login-faults.ts';
 import { openOpenSsh } from './openssh-transport.ts';
 import type { Route } from './route.ts';
@@ -18,7 +19,7 @@ export async function openSsh(route: Route, options: SshOptions): Promise<SshSes
   };
   for (const keys of ['all', 'files', 'none'] as const) {
     try {
-      return withCommandQueue(await openTransport(route, { ...options, secrets: { ...options.secrets, password } }, keys));
+      return withCommandQueue(await openRetrying(route, { ...options, secrets: { ...options.secrets, password } }, keys));
     } catch (error) {
       if (error instanceof TooManyAttempts) continue;
       if (keys !== 'all' && !passwordTried && isFault(error, 'RN-PROV-006')) break;
@@ -26,6 +27,21 @@ export async function openSsh(route: Route, options: SshOptions): Promise<SshSes
     }
   }
   throw new TooManyAttempts(route);
+}
+
+/** sshd closes every login while its host boots (pam_nologin). */
+async function openRetrying(route: Route, options: SshOptions, keys: OfferedKeys): Promise<SshSession> {
+  for (const delayMs of loginRetryDelaysMs) {
+    try {
+      return await openTransport(route, options, keys);
+    } catch (error) {
+      if (!isFault(error, 'RN-PROV-008')) throw error;
+    }
+    await sleep(delayMs, undefined, { signal: options.signal }).catch(() => {
+      throw new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`);
+    });
+  }
+  return openTransport(route, options, keys);
 }
 
 async function openTransport(route: Route, options: SshOptions, keys: OfferedKeys): Promise<SshSession> {

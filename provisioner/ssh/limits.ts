@@ -4,6 +4,8 @@
 export const connectTimeoutMs = 10_000;
 /** Key exchange and login, excluding time spent at prompts. */
 export const handshakeTimeoutMs = 20_000;
+/** Pauses before a login that the host closed is tried again. */
+export const loginRetryDelaysMs = [1_000, 3_000, 6_000];
 /** Interval between keepalives on an idle connection, and how many may go unanswered before it counts as lost. */
 export const keepaliveIntervalMs = 5_000;
 export const keepaliveCountMax = 3;

@@ -39,3 +39,12 @@ export function commandNotStarted(route: Route, what: string, output: string, en
   const said = output.trim() === '' ? 'no output' : `it printed "${output.trim().replaceAll(/\s+/g, ' ').slice(0, 200)}"`;
   return new Fault('RN-PROV-038', `the login at ${route.name} does not run commands: ${what} was not started; ${said} (exit ${end ?? 'unknown'})`);
 }
+
+export function loginLost({ name }: Pick<Route, 'name'>, why: string, cause?: unknown): Fault {
+  return new Fault('RN-PROV-008', `the connection to ${name} was lost during the login: ${why}`, {
+    cause,
+    effect: 'Nothing was changed on the host.',
+    changedNothing: true,
+    next: 'Run the same command again. A host closes logins while it boots or shuts down, and those of an expired account.',
+  });
+}

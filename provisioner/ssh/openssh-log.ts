@@ -1,7 +1,7 @@
 /** Reads the debug log of an OpenSSH login. */
 import { Fault } from '#core/errors/fault.ts';
 import { removeKeysAdvice, type NewHostKey } from './host-keys.ts';
-import { commandNotStarted, loginRefused, TooManyAttempts } from './login-faults.ts';
+import { commandNotStarted, loginLost, loginRefused, TooManyAttempts } from './login-faults.ts';
 import type { Route } from './route.ts';
 
 /** The key that the target presented. */
@@ -40,7 +40,7 @@ export function loginFaultIn(log: string, route: Route, end: { readonly code: nu
     const tried = [...keys, ...(/Next authentication method: (password|keyboard)/.test(log) ? ['the password'] : [])];
     return loginRefused({ user, name }, [tried.length === 0 ? 'no key was accepted' : `tried ${tried.join(', ')}`, ...remarks], methods.split(','));
   }
-  if (hostKeyIn(log, route) !== null) return new Fault('RN-PROV-008', `the connection to ${route.name} was lost during the login: ${said}`);
+  if (hostKeyIn(log, route) !== null) return loginLost(route, said);
   if (/Connection established|Unable to negotiate/.test(log))
     return new Fault('RN-PROV-033', `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${said}`);
   if (/Executing proxy/.test(log))

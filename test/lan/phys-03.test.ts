@@ -5,10 +5,11 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { labPasswords } from './lab/base-tree.ts';
 import { record } from './lab/report.ts';
 import { Terminal, keys } from './lab/terminal.ts';
+import { waitFor } from './lab/wait-for.ts';
 import { nodesOf } from './stage/documents.ts';
 import { useLan } from './stage/lan.ts';
 import { expectHealthy, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
@@ -53,6 +54,17 @@ test('PHYS-03 a right login with a wrong sudo password is refused, and the host 
   expect(run.result.code).toBe(77);
   expect(run.of(pi).error?.code).toBe('RN-PROV-011');
   expect(await changesSince(pi, before)).toBe('');
+});
+
+test('PHYS-03 a host that closes logins because it is still booting is tried again', async () => {
+  const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
+  await pi.writeFile('/run/nologin', 'System is booting up.\n');
+  onTestFinished(async () => void (await pi.check(['rm', '-f', '/run/nologin'])));
+  const running = laptop.run(['provision', `admin@${pi.address}`, '--accept-new', '--dry-run']);
+  await waitFor('sshd has closed a login', { withinMs: MEMBER_WITHIN_MS }, async () => /denied for user admin by PAM/.test(await pi.authLog()));
+  await pi.check(['rm', '/run/nologin']);
+  const { code, stdout, stderr } = await running;
+  expect(code, stdout + stderr).toBe(0);
 });
 
 test('PHYS-03 the owner sees the host key, enters both passwords, and the host is a member', async () => {
