@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, createReadStream, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
@@ -12,6 +12,8 @@ import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
 import { connect } from './index.ts';
 
 const root = resolve(import.meta.dirname, '../..');
+const NEWER_THAN_NODE_20 =
+  /\b(?:Map|Object)\.groupBy|Promise\.(?:withResolvers|try)|Array\.fromAsync|Iterator\.from|\.(?:keys|values|entries)\(\)\.\w+(?<!next)\(/g;
 let agent;
 
 beforeAll(async () => void (agent = await startOperatedAgent()));
@@ -26,6 +28,10 @@ test('the examples of the guide work outside the checkout', { timeout: 240_000 }
   copyFileSync(join(root, 'package.json'), join(installed, 'package.json'));
   await writeClient(root, join(installed, 'dist/npm'));
   await followApiGuide(project, agent);
+  expect(readFileSync(join(installed, 'dist/npm/client.js'), 'utf8').match(NEWER_THAN_NODE_20)).toBeNull();
+  const upload = "await (await import('robonet')).connect().call('objects.put', { name: 'large' }, { body: Buffer.alloc(100_000) })";
+  writeFileSync(join(project, 'node-20.mjs'), `delete ArrayBuffer.prototype.transfer; console.log((${upload}).size)`);
+  expect((await promisify(execFile)(process.execPath, ['node-20.mjs'], { cwd: project, env: agent.operator })).stdout).toBe('100000\n');
 });
 
 test('an operator uploads, downloads and makes calls in parallel', async () => {
@@ -68,6 +74,21 @@ test('a refused input changes nothing, and does not block the next call', async 
   const curl = ['-X', 'POST', '--unix-socket', agent.local.ROBONET_SOCKET, '-H', input, 'http://agent/v1/objects.put'];
   expect((await promisify(execFile)('curl', curl)).stdout).toContain('would empty');
   expect(await mesh.call('objects.put', { name: 'kept' }, { body: '' })).toMatchObject({ size: 0 });
+});
+
+test.each(['local', 'operator'])('a first call from a %s client uploads all of a stream that is already flowing', async (who) => {
+  const put = (body) => connect({ env: agent[who] }).call('objects.put', { name: who }, { body });
+  const stored = async () => Buffer.concat(await Array.fromAsync(connect({ env: agent[who] }).stream('objects.get', { name: who })));
+  await put(Readable.from([Buffer.from('first'), Buffer.from(' second')]).on('data', () => undefined));
+  expect(String(await stored())).toBe('first second');
+  await expect(put(createReadStream('/nowhere'))).rejects.toMatchObject({ code: 'ENOENT' });
+  expect(String(await stored())).toBe('first second');
+  const buffer = Buffer.alloc(1_000);
+  async function* refilled() {
+    for (const letter of 'abc') yield buffer.fill(letter);
+  }
+  await put(refilled());
+  expect(String(await stored())).toMatch(/^a{1000}b{1000}c{1000}$/);
 });
 
 test('tasks.result separates the two streams, and waits no longer than asked', async () => {

@@ -1,5 +1,5 @@
 /** What the npm package exports (docs/guides/api.md). It runs on the user's own Node, version 20.15 or newer. */
-import { Readable } from 'node:stream';
+import { PassThrough, pipeline, Readable } from 'node:stream';
 import type { ClientOptions } from '#agent/api/client.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { Connections } from './connections.ts';
@@ -48,5 +48,11 @@ function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Ar
   if (usedBodies.has(body) || Readable.isDisturbed(body as Readable))
     throw new Fault('RN-AGENT-008', 'this body was already read, or passed to another call', { next: 'Open the stream again for each attempt.' });
   usedBodies.add(body);
-  return body;
+  // A stream with another listener flows, and may fail, while the connection is still being made.
+  return body instanceof Readable ? pipeline(body, new PassThrough({ objectMode: true, highWaterMark: 1 }), () => undefined) : copiesOf(body);
+}
+
+/** A generator may refill its buffer before the socket has sent it. */
+async function* copiesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) yield Buffer.from(chunk);
 }

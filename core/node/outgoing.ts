@@ -68,7 +68,7 @@ export async function connectOutgoing(host: string, port: number, signal: AbortS
   const settled = new AbortController();
   const aborted = once(signal, 'abort', { signal: settled.signal }).then(() => Promise.reject(signal.reason as Error));
   const found = await Promise.race([lookup(host, { all: true }), aborted]).finally(() => settled.abort());
-  const [first = [], second = []] = Map.groupBy(found, ({ family }) => family).values();
+  const [first = [], second = []] = [true, false].map((isPreferred) => found.filter(({ family }) => (family === found[0]?.family) === isPreferred));
   const alternating = Array.from({ length: ATTEMPTS_MAX / 2 }, (_, index) => [first[index], second[index]]).flat();
   return connectFirst(
     alternating.flatMap((entry) => entry?.address ?? []),
