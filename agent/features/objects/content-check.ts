@@ -9,10 +9,10 @@ import { dirname, join, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { bytesOf } from '#core/node/local-path.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ObjectInfo } from './contract.ts';
 import { hasContentOf } from './etag.ts';
-import { bytesOf } from './local-path.ts';
 
 /** A file that changed this recently could change again without getting a new change time. */
 const SETTLED_MS = 2_000;

@@ -41,7 +41,10 @@ export const keptAttributes = z.object({
     .array(z.tuple([z.string().max(128), z.string().max(256)]))
     .max(10)
     .optional(),
-  checksum: z.object({ algorithm: z.string().regex(/^[\w-]{1,16}$/), isComposite: z.boolean(), value: z.string().regex(/^[\w+/=-]{0,128}$/) }).optional(),
+  checksum: z
+    .object({ algorithm: z.string().regex(/^[\w-]{1,16}$/), isComposite: z.boolean(), value: z.string().regex(/^[\w+/=-]{0,128}$/) })
+    .optional()
+    .describe('stored as given; only the S3 endpoint verifies it'),
   partSizes: z
     .array(z.tuple([count, count.max(LIMITS.partsMax)]))
     .max(256)

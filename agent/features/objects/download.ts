@@ -7,12 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { tryLock } from '#core/node/process-lock.ts';
+import { bytesOf, statIfExists } from '#core/node/local-path.ts';
 import type { ContentCheck } from './content-check.ts';
 import type { ObjectInfo } from './contract.ts';
 import { errors } from './engine/errors.ts';
 import { hasContentOf } from './etag.ts';
 import { type Attributes, attributesOf, isLink, isSameTime } from './file-attributes.ts';
-import { bytesOf, statIfExists } from './local-path.ts';
 import type { Advance } from './transfer.ts';
 
 /** Set-user-ID and set-group-ID would apply to whoever downloads the file. */

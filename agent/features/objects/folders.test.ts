@@ -4,11 +4,11 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } fr
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
 import { objectName } from './contract.ts';
 import { hasContentOf } from './etag.ts';
-import { bytesOf, encodePath } from './local-path.ts';
 
 // Below a folder named exfat, a path finds an existing entry whatever its case, and a name cannot contain a colon.
 vi.mock('node:fs/promises', async (original) => {

@@ -8,6 +8,7 @@ import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { printable } from '#core/terminal/table.ts';
 import { stateAt } from './as-of.ts';
 import { ContentCheck } from './content-check.ts';
@@ -27,7 +28,6 @@ import {
 import { errors, notFound } from './engine/errors.ts';
 import { type Attributes, attributesOf, folderAttributes, isFolderMarker, isLink } from './file-attributes.ts';
 import { deleteExtra, isRetained, type MirrorSource } from './local-mirror.ts';
-import { bytesOf, encodePath } from './local-path.ts';
 import { readTree } from './local-tree.ts';
 import { asFolder, foldersOf, historyUnder, objectsUnder } from './names.ts';
 import { ReadOnlyFolders } from './read-only-folders.ts';

@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { bytesOf, namesIn } from './local-path.ts';
+import { bytesOf, namesIn } from '#core/node/local-path.ts';
 import { asFolder } from './names.ts';
 import { localFault, type TransferReport } from './transfer.ts';
 

@@ -1,9 +1,9 @@
 /** Names that are different in the store and the same on exFAT, FAT, NTFS, APFS or an SMB share. */
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { namesIn, statIfExists } from '#core/node/local-path.ts';
 import { KeyedLock } from './engine/concurrency.ts';
 import { errors } from './engine/errors.ts';
-import { namesIn, statIfExists } from './local-path.ts';
 
 /** Without case, Unicode composition, and the dots and spaces that end a part. */
 const folded = (name: string): string =>

@@ -11,6 +11,7 @@ import { type ResultFile, ResultFiles, type ResultSink } from '#agent/features/t
 import { filesAt, given, type LocalFile, sendInput } from '#agent/features/tasks/task-input.ts';
 import { TranscriptReader } from '#agent/features/tasks/transcript.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
+import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { commandFor, expand } from './arguments.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
@@ -162,7 +163,7 @@ class Returned implements ResultSink {
   readonly #partial = new Map<string, string>();
 
   constructor(targets: readonly string[]) {
-    this.#targets = targets;
+    this.#targets = targets.map(encodePath);
   }
 
   open(name: string, mode: number): ResultFile {
@@ -171,8 +172,8 @@ class Returned implements ResultSink {
       return below.split('/')[0] === '..' ? [] : posix.join(target, below);
     });
     const partial = `${dirname(path)}/.robonet-${randomBytes(6).toString('hex')}.part`;
-    mkdirSync(dirname(path), { recursive: true });
-    const descriptor = openSync(partial, 'wx', mode);
+    mkdirSync(bytesOf(dirname(path)), { recursive: true });
+    const descriptor = openSync(bytesOf(partial), 'wx', mode);
     this.#partial.set(partial, path);
     return {
       write: (bytes) => writeFileSync(descriptor, bytes),
@@ -187,18 +188,18 @@ class Returned implements ResultSink {
   async commit(): Promise<void> {
     // The resume file must not name a result that a power cut can lose.
     for (const partial of this.#partial.keys()) {
-      const file = await open(partial);
+      const file = await open(bytesOf(partial));
       try {
         await file.sync();
       } finally {
         await file.close();
       }
     }
-    for (const [partial, path] of this.#partial) renameSync(partial, path);
+    for (const [partial, path] of this.#partial) renameSync(bytesOf(partial), bytesOf(path));
     this.#partial.clear();
   }
 
   discard(): void {
-    for (const partial of this.#partial.keys()) rmSync(partial, { force: true });
+    for (const partial of this.#partial.keys()) rmSync(bytesOf(partial), { force: true });
   }
 }

@@ -30,6 +30,13 @@ test('output and files arrive whole in chunks of any size', () => {
   }
 });
 
+test('names that are not UTF-8 stay apart, and keep their bytes', () => {
+  const folder = join(fresh(), '‛41');
+  const { stdout } = run(String.raw`mkdir out; for name in 'a\376' 'a\377' 'b\nc' '‛FE'; do echo 1 > "out/$(printf "$name")"; done`, ['out']);
+  new ResultFiles('id', ['out'], folder).push(stdout);
+  expect(readdirSync(join(folder, 'out'), 'latin1').sort()).toEqual(['a\xfe', 'a\xff', 'b\nc', Buffer.from('‛FE').toString('latin1')]);
+});
+
 test('a missing file fails the task', () => {
   const { status, stderr } = run('true', ['a']);
   expect([status, String(stderr)]).toEqual([1, 'robonet: the command did not create a\n']);

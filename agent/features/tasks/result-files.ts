@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
+import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import type { TaskOrder } from './task.ts';
 
@@ -40,19 +41,20 @@ export interface ResultFile {
 }
 
 export interface ResultSink {
+  /** `path` is in the form of `encodePath`. */
   open(path: string, mode: number): ResultFile;
 }
 
 function openInFolder(folder: string, name: string, mode: number): ResultFile {
-  const path = join(folder, name);
-  const partial = join(dirname(path), `.robonet-${String(process.pid)}.part`);
-  mkdirSync(dirname(path), { recursive: true });
+  const path = join(encodePath(folder), name);
+  const partial = bytesOf(join(dirname(path), `.robonet-${String(process.pid)}.part`));
+  mkdirSync(bytesOf(dirname(path)), { recursive: true });
   const descriptor = openSync(partial, 'wx', mode);
   return {
     write: (bytes) => writeFileSync(descriptor, bytes),
     finish: () => {
       closeSync(descriptor);
-      renameSync(partial, path);
+      renameSync(partial, bytesOf(path));
       return path;
     },
     abort: () => {
@@ -76,7 +78,7 @@ export class ResultFiles {
   /** `target` is a local folder, or a sink. */
   constructor(id: string, wanted: readonly string[], target: string | ResultSink) {
     this.#marker = Buffer.from(`\u00FF${markerOf(id)}`, 'latin1');
-    this.#wanted = wanted.map((path) => posix.join('/', path, '/'));
+    this.#wanted = wanted.map((path) => posix.join('/', encodePath(path), '/'));
     this.#target = target;
   }
 
@@ -126,7 +128,7 @@ export class ResultFiles {
       const header = this.#take(end + 1);
       if (end === 0) this.#phase = 'done';
       if (end <= 0) return false;
-      this.#open(header.toString('utf8', 0, end));
+      this.#open(encodePath(header.subarray(0, end)));
     }
     const bytes = this.#take(this.#left);
     this.#left -= bytes.length;

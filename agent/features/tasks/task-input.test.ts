@@ -9,6 +9,7 @@ import { filesAt, sendInput } from './task-input.ts';
 test('a file that cannot go with a command is named, with the reason in words', async () => {
   await expect(filesAt(['/nowhere/script.py'])).rejects.toThrow('/nowhere/script.py cannot be sent with the command: there is no such file');
   await expect(filesAt(['/tmp'])).rejects.toThrow('/tmp cannot be sent with the command: it is not a file');
+  await expect(filesAt(['/proc/version'])).rejects.toThrow('it does not report its size');
 });
 
 test('two files of one name do not lie on top of each other', async () => {

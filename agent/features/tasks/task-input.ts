@@ -30,6 +30,7 @@ async function fileAt(path: string): Promise<LocalFile> {
     await access(path, constants.R_OK);
     const { size, mode } = statSync(path);
     if (!statSync(path).isFile()) throw new Error('it is not a file');
+    if (size === 0 && firstBytesOf(path).length > 0) throw new Error('it does not report its size; send a copy of it');
     return { path, name: basename(path), bytes: size, isExecutable: (mode & 0o111) !== 0 };
   } catch (error) {
     throw new Fault('RN-TASK-003', `${path} cannot be sent with the command: ${fileTrouble(error)}`);
@@ -38,18 +39,22 @@ async function fileAt(path: string): Promise<LocalFile> {
 
 const FIRST_LINE_BYTES_MAX = 256;
 
-/** The command that runs a script: the interpreter from its first line, then its name. The task's folder may forbid direct execution. */
-export function interpreterOf(path: string): readonly string[] {
+function firstBytesOf(path: string): Buffer {
   const file = openSync(path, 'r');
   try {
     const head = Buffer.alloc(FIRST_LINE_BYTES_MAX);
-    const [, line] = /^#!\s*(\S.*)/.exec(head.toString('utf8', 0, readSync(file, head, 0, head.length, 0))) ?? [];
-    // As the kernel reads it: the program, and the rest as one word.
-    const [, program = 'sh', word] = /^(\S+)\s*(.*?)\s*$/.exec(line ?? 'sh') ?? [];
-    return [program, ...(word === undefined || word === '' ? [] : [word]), `./${basename(path)}`];
+    return head.subarray(0, readSync(file, head, 0, head.length, 0));
   } finally {
     closeSync(file);
   }
+}
+
+/** The command that runs a script: the interpreter from its first line, then its name. The task's folder may forbid direct execution. */
+export function interpreterOf(path: string): readonly string[] {
+  const [, line] = /^#!\s*(\S.*)/.exec(firstBytesOf(path).toString()) ?? [];
+  // As the kernel reads it: the program, and the rest as one word.
+  const [, program = 'sh', word] = /^(\S+)\s*(.*?)\s*$/.exec(line ?? 'sh') ?? [];
+  return [program, ...(word === undefined || word === '' ? [] : [word]), `./${basename(path)}`];
 }
 
 /** The file list for the task order. */

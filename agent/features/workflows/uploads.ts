@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { ResultFile, ResultSink } from '#agent/features/tasks/result-files.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
+import { encodePath } from '#core/node/local-path.ts';
 
 interface Upload {
   readonly body: PassThrough;
@@ -17,7 +18,7 @@ export class Uploads implements ResultSink {
   /** `names` has the stored name of each file. */
   constructor(api: ApiCaller, names: Readonly<Record<string, string>>) {
     this.#api = api;
-    this.#names = new Map(Object.entries(names));
+    this.#names = new Map(Object.entries(names).map(([file, name]) => [encodePath(file), name]));
   }
 
   open(path: string): ResultFile {
