@@ -24,6 +24,8 @@ import { somebodyListens } from './socket.ts';
 /** Who may use the agent: its own user and group. */
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
+/** Calls may finish for this long when the agent stops. */
+const CLOSE_GRACE_MS = 500;
 
 const ORIGIN = 'http://agent';
 /** Needs no URL parser, which costs a twentieth of a short call. */
@@ -70,6 +72,7 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
     });
   }
   const streams = new Set<ServerResponse>();
+  const remote = new Set<Duplex>();
   // Uploads may take longer than Node's default request timeout.
   const server = createServer({ requestTimeout: 0, maxHeaderSize: 2 * BODY_BYTES_MAX }, (request, response) => {
     void serve(request, response, options, streams)
@@ -85,21 +88,24 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   });
   return {
     accept: (connection, operator) => {
+      if (!server.listening || connection.destroyed) return void connection.destroy();
+      remote.add(connection.once('close', () => remote.delete(connection)));
       logins.set(connection, operator);
       server.emit('connection', connection);
     },
-    close: () =>
-      new Promise((resolve) => {
-        for (const stream of streams) stream.end();
-        server.close(() => {
-          rmSync(path, { force: true });
-          resolve();
-        });
-        server.closeIdleConnections();
-        setTimeout(() => {
-          server.closeAllConnections();
-        }, 500).unref();
-      }),
+    close: async () => {
+      for (const stream of streams) stream.end();
+      // The server does not wait for connections that it was handed. A call on one would outlive its feature, and could seem complete.
+      const closed = [...remote].map((connection) => new Promise((resolve) => connection.once('close', resolve)));
+      closed.push(new Promise((resolve) => server.close(resolve)));
+      const timer = setTimeout(() => {
+        server.closeAllConnections();
+        for (const connection of remote) connection.destroy();
+      }, CLOSE_GRACE_MS);
+      await Promise.all(closed);
+      clearTimeout(timer);
+      rmSync(path, { force: true });
+    },
   };
 }
 

@@ -116,7 +116,12 @@ test('a client stays with its mesh, and reconnects after the member was down', a
   updateContexts(agent.operator, () => ({ current: 'home' }));
   await mesh.call('status');
   updateContexts(agent.operator, () => ({ current: 'local' }));
+  await mesh.call('objects.put', { name: 'seen' }, { body: 'a' });
+  const watching = mesh.stream('objects.watch', { since: 0 });
+  await watching.next();
+  const lost = expect(Array.fromAsync(watching)).rejects.toMatchObject({ code: 'RN-AGENT-001' });
   await agent.stop();
+  await lost;
   for (const _attempt of [1, 2]) await expect(mesh.call('status')).rejects.toMatchObject({ code: 'RN-AGENT-001' });
   await agent.start();
   expect((await eventually(() => mesh.call('status'))).self.name).toBe('attic');
