@@ -1,4 +1,6 @@
 /** Connects {@link ProgramIo} to the real process: signals, a stdout that may close, and the exit. Only `main` files import this. */
+import { isUtf8 } from 'node:buffer';
+import { existsSync, readFileSync } from 'node:fs';
 import { Fault } from '#core/errors/fault.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
@@ -6,6 +8,8 @@ import { reportError } from '#core/node/command-line/report.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
 import { repairStandardStreams } from '#core/node/command-line/standard-streams.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
+
+const OWN_ARGUMENTS = '/proc/self/cmdline';
 
 /** The arguments after the program's name. A single executable, like Node, puts two entries before them. */
 export function processArguments(): readonly string[] {
@@ -40,7 +44,8 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
       process.exit(reportError(error, new Output(io.stdout, io.stderr, flagsOf(io.argv), io.env), spec.name));
     });
   }
-  const code = await runProgram(spec, io);
+  const garbled = garbledArgument(io.argv);
+  const code = garbled === undefined ? await runProgram(spec, io) : reportError(garbled, new Output(io.stdout, io.stderr, flagsOf(io.argv), io.env), spec.name);
   // Pipes and files are written synchronously on Linux; elsewhere an empty write tells when everything before it is out.
   await new Promise<void>((resolve) => {
     if (process.stdout.writableLength === 0) resolve();
@@ -52,6 +57,13 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
   // A failed write is reported in the next event-loop turn. Exiting earlier would return 0 although output was lost.
   await new Promise((resolve) => setImmediate(resolve));
   process.exit(code);
+}
+
+/** Node replaces bytes that are not UTF-8, which would alter a value or merge two names. */
+function garbledArgument(argv: readonly string[]): Fault | undefined {
+  const word = argv.find((each) => each.includes('\ufffd'));
+  if (word === undefined || !existsSync(OWN_ARGUMENTS) || isUtf8(readFileSync(OWN_ARGUMENTS))) return undefined;
+  return new Fault('RN-CLI-001', `the argument '${word}' is not UTF-8`, { next: 'Pass such a value on standard input. For such a file, name its folder.' });
 }
 
 function flagsOf(argv: readonly string[]): { json: boolean; quiet: boolean; verbose: boolean; colour: boolean } {

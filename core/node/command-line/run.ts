@@ -49,7 +49,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       if (fault !== undefined) throw fault;
       if (error instanceof ParseStop && error.stop.code === 'commander.help' && error.stop.exitCode !== 0) {
         // A group of verbs was called without one of them.
-        return withoutVerb(spec, help === '' ? command.helpInformation() : help, output, io);
+        return withoutVerb(spec, help === '' ? error.command.helpInformation() : help, output, io);
       }
       io.stdout.write(help);
       return EXIT.ok;
