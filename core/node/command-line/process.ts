@@ -6,7 +6,7 @@ import { Output } from '#core/node/command-line/output.ts';
 import type { ProgramIo } from '#core/node/command-line/program-io.ts';
 import { reportError } from '#core/node/command-line/report.ts';
 import { runProgram } from '#core/node/command-line/run.ts';
-import { repairStandardStreams } from '#core/node/command-line/standard-streams.ts';
+import { failInputOnInterrupt, repairStandardStreams } from '#core/node/command-line/standard-streams.ts';
 import type { ProgramSpec } from '#core/node/command-line/verb.ts';
 
 const OWN_ARGUMENTS = '/proc/self/cmdline';
@@ -20,6 +20,7 @@ export function processArguments(): readonly string[] {
 export async function runProcess(spec: ProgramSpec): Promise<void> {
   repairStandardStreams();
   const ending = new AbortController();
+  failInputOnInterrupt(ending.signal);
   const io: ProgramIo = { argv: processArguments(), env: process.env, stdout: process.stdout, stderr: process.stderr, signal: ending.signal };
   const onSignal = (): void => {
     if (ending.signal.aborted) process.exit(130); // a second signal exits at once

@@ -21,6 +21,18 @@ test('a folder on standard input is an error, and a file is read as usual', () =
   expect(read(import.meta.filename)).toBe(readFileSync(import.meta.filename, 'utf8'));
 });
 
+test.each([
+  ['SIGINT', 'RN-CLI-003'],
+  ['SIGCONT', 'end'],
+])('a pipe that ends together with %s gives %s', (name, outcome) => {
+  const script = `import { failInputOnInterrupt } from ${JSON.stringify(new URL('standard-streams.ts', import.meta.url).href)};
+    const ending = new AbortController();
+    process.on('SIGINT', () => ending.abort('interrupted'));
+    failInputOnInterrupt(ending.signal);
+    process.stdin.on('data', () => process.kill(process.pid, '${name}')).on('end', () => console.log('end')).on('error', ({ code }) => console.log(code));`;
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', script], { input: 'partial', encoding: 'utf8' }).stdout).toBe(`${outcome}\n`);
+});
+
 test('the writer for a device writes at once, and reports a full one', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-streams-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

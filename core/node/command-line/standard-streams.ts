@@ -1,6 +1,7 @@
-/** Node gives an empty stdin for a block device or a folder, and a stdout that discards everything for a block device, without an error. */
+/** Corrects the cases in which Node's standard streams lose data without an error. */
 import { createReadStream, fstatSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
+import { Fault } from '#core/errors/fault.ts';
 
 /** Writes synchronously, as Node's stdout does for a file. */
 export function descriptorWriter(descriptor: number): Writable {
@@ -23,4 +24,28 @@ export function repairStandardStreams(): void {
   const input = fstatSync(0);
   if (input.isBlockDevice() || input.isDirectory()) Object.defineProperty(process, 'stdin', { value: createReadStream('', { fd: 0, autoClose: false }) });
   if (fstatSync(1).isBlockDevice()) Object.defineProperty(process, 'stdout', { value: descriptorWriter(1) });
+}
+
+/**
+ * Ctrl-C also ends the program that writes to a pipe, and Node reports that end before the signal. This makes the pipe fail instead, so that
+ * partial input never looks complete. Call it before stdin is used.
+ */
+export function failInputOnInterrupt(signal: AbortSignal): void {
+  const open = Object.getOwnPropertyDescriptor(process, 'stdin')?.get?.bind(process) as (() => NodeJS.ReadStream) | undefined;
+  if (open === undefined) return;
+  const guarded = (): NodeJS.ReadStream => {
+    const stdin = open();
+    Object.defineProperty(process, 'stdin', { value: stdin });
+    const push = stdin.push.bind(stdin);
+    const end = (): unknown =>
+      signal.reason === 'interrupted' ? stdin.on('error', () => undefined).destroy(new Fault('RN-CLI-003', 'interrupted')) : push(null);
+    stdin.push = (chunk: unknown, encoding): boolean => {
+      if (chunk !== null) return push(chunk, encoding);
+      // The second turn follows a poll, which delivers pending signals.
+      setImmediate(() => setImmediate(end));
+      return false;
+    };
+    return stdin;
+  };
+  Object.defineProperty(process, 'stdin', { get: guarded });
 }
