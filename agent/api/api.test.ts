@@ -117,6 +117,7 @@ describe('the local API', () => {
     ['a prototype name', '/v1/constructor', '{}', 'does not support this request'],
     ['an unknown field', '/v1/init', '{"name":"x","admission":"open","trustProfile":"lab","force":true}', 'unknown field force'],
     ['a wrong value', '/v1/invite', '{"role":"king","uses":1,"expiresInMs":1000,"label":null}', 'invalid role: expected one of member, voter, observer'],
+    ['a query string', '/v1/kv.put?dryRun=true', '{"key":"a","value":"b"}', 'no query string'],
     ['what is not JSON', '/v1/status', '{', 'not JSON'],
     ['what is not UTF-8', '/v1/kv.put', Buffer.from('{"key":"a","value":"\xe9"}', 'latin1'), 'not UTF-8'],
     ['an upload without its input', '/v1/objects.put', 'water at six', 'the header robonet-input is missing'],

@@ -132,6 +132,7 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
       next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
+  if (isCall && /\?./.test(target)) throw new Fault('RN-AGENT-008', 'a method takes no query string', { next: 'Send every field in the JSON input.' });
   authorize(principal, route.spec);
   if (!isCall) return send(response, 200, { v: API_VERSION, result: null });
   if ((request.headers[STREAM_ERRORS_HEADER] ?? 'abort') !== 'abort')
