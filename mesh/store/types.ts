@@ -19,6 +19,8 @@ export interface Change<Value = Uint8Array> {
   readonly key: string;
   readonly revision: number;
   readonly entry: Entry<Value> | null;
+  /** Set by a watch if further changes of this revision follow. */
+  readonly hasMore?: true;
 }
 
 /** A change with what only the nodes that applied it know. Snapshots do not carry these fields. */

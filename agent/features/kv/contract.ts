@@ -25,7 +25,12 @@ export const entry = z.strictObject({
   expires: z.boolean().describe('written with a time to live'),
 });
 export const listing = z.strictObject({ entries: z.array(entry), revision: revision.describe('of the store; pass it to `kv watch --after`') });
-export const change = z.strictObject({ key: z.string(), revision, entry: entry.nullable().describe('null for a deletion') });
+export const change = z.strictObject({
+  key: z.string(),
+  revision,
+  entry: entry.nullable().describe('null for a deletion'),
+  hasMore: z.literal(true).optional().describe('further changes of this revision follow, so do not resume after it yet'),
+});
 export const written = z.strictObject({ key: z.string(), revision });
 export const deletion = z.strictObject({ deleted: z.int().describe('number of keys'), revision });
 

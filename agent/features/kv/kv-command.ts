@@ -78,7 +78,9 @@ export async function watch(invocation: Invocation, { output, signal }: VerbCont
     output.document('kv-change', change);
     output.line(printable(entry === null ? `${revision} delete ${key}` : `${revision} put ${key} ${preview(entry)}`));
     left -= 1;
-    if (left === 0) return;
+    if (left > 0) continue;
+    if (change.hasMore === true) output.note(`revision ${revision} has more changes; resume with --after ${revision - 1}`);
+    return;
   }
 }
 

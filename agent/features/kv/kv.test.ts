@@ -36,6 +36,16 @@ test('one of several contenders gets a lock, and a key with a time to live expir
   await kv('delete', 'lock');
 });
 
+test('a watch tells where a revision with several changes ends', async () => {
+  await kv('put', 'pair/a', '1');
+  const { revision } = await json('put', 'pair/b', '1');
+  await kv('delete', 'pair/', '--prefix');
+  const watch = (count) => kv('watch', 'pair/', '--after', String(revision), '--count', count, '--json');
+  const changes = (await watch('2')).out.trim().split('\n');
+  expect(changes.map((line) => JSON.parse(line).hasMore)).toEqual([true, undefined]);
+  expect((await kv('watch', 'pair/', '--after', String(revision), '--count', '1')).err).toContain('has more changes');
+});
+
 test('values come back byte for byte, up to the limit', async () => {
   const path = join(mesh.folder, 'value');
   for (const bytes of [Buffer.alloc(0), Buffer.from('\uFEFFgrüße\r\n'), Buffer.alloc(65_536, 0xff)]) {

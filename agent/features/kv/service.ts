@@ -61,8 +61,8 @@ export function start(platform: Platform): Service<'kv'> {
       'kv.revert-node': async (request, { principal }) => (await undoLog()).revert(request, principal),
       async *'kv.watch'({ prefix, after }, { signal }) {
         const now = localCopy().list(PREFIX, { limit: 0 }).revision;
-        for await (const { key, revision, entry } of store.watch(PREFIX + prefix, { after: after ?? now, signal }))
-          yield { key: key.slice(PREFIX.length), revision, entry: entry === null ? null : viewOf(entry) };
+        for await (const { key, entry, ...change } of store.watch(PREFIX + prefix, { after: after ?? now, signal }))
+          yield { key: key.slice(PREFIX.length), ...change, entry: entry === null ? null : viewOf(entry) };
         if (!signal.aborted) throw new Fault('RN-AGENT-001', 'the agent is stopping');
       },
     },

@@ -60,7 +60,8 @@ export class ChangeFeed {
           throw new Fault(STORE_ERRORS.compacted, `the watch is at revision ${seen}, but this node only has the changes after revision ${history.floor}`);
         seen = Math.max(seen, revision);
         if (changes.length === 0) await woken();
-        for (const change of changes) if (!signal.aborted) yield { key: change.key, revision: change.revision, entry: change.entry };
+        for (const [index, { key, revision: at, entry }] of changes.entries())
+          if (!signal.aborted) yield { key, revision: at, entry, ...(changes[index + 1]?.revision === at && { hasMore: true }) };
       }
     } finally {
       this.#listeners.delete(wake);
