@@ -91,6 +91,11 @@ test.each(['local', 'operator'])('a first call from a %s client uploads all of a
   expect(String(await stored())).toMatch(/^a{1000}b{1000}c{1000}$/);
 });
 
+test('unknown options are refused instead of ignored', async () => {
+  for (const options of ['home', { contex: 'home' }]) expect(() => connect(options)).toThrow('only context, socket, env');
+  await expect(connect({ env: agent.local }).call('kv.put', { key: 'a', value: 'b' }, { dryRun: true })).rejects.toThrow('only signal, timeoutMs, body');
+});
+
 test('tasks.result separates the two streams, and waits no longer than asked', async () => {
   const mesh = connect({ env: agent.local });
   const start = async (script) => ({ task: (await mesh.call('run', { command: ['sh', '-c', script] })).task.id });

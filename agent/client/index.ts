@@ -10,6 +10,7 @@ const usedBodies = new WeakSet<object>();
 export const isRobonetError: IsRobonetError = isFault;
 
 export const connect: Connect = (options = {}) => {
+  checkKeys(options, ['context', 'socket', 'env'], 'the options of connect');
   const connections = new Connections(options);
   return {
     async call(method: never, input: unknown = {}, callOptions?: CallOptions): Promise<never> {
@@ -35,7 +36,15 @@ export const connect: Connect = (options = {}) => {
   };
 };
 
-function clientOptions({ signal, timeoutMs = 0, body }: CallOptions = {}): ClientOptions {
+/** Plain JavaScript has no type check, and an ignored `dryRun` or a misspelt `context` would change the wrong data. */
+function checkKeys(options: unknown, known: readonly string[], what: string): void {
+  if (typeof options !== 'object' || options === null || Object.keys(options).some((key) => !known.includes(key)))
+    throw new Fault('RN-AGENT-008', `${what} must be an object with only ${known.join(', ')}`, { next: "A method's fields belong in its input." });
+}
+
+function clientOptions(options: CallOptions = {}): ClientOptions {
+  checkKeys(options, ['signal', 'timeoutMs', 'body'], "a call's options");
+  const { signal, timeoutMs = 0, body } = options;
   if (signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
   return { timeoutMs, ...(signal && { signal }), ...(body !== undefined && { body: chunksOf(body) }) };
 }
