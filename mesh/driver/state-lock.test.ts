@@ -1,8 +1,10 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
-import { lockState } from './state-lock.ts';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { bootOfMachine, lockState, startTimeOf } from './state-lock.ts';
 
 const folders: string[] = [];
 
@@ -33,6 +35,19 @@ describe('the lock of a state folder', () => {
     lock.release();
     lockState(path).release();
     expect(readdirSync(path)).toEqual([]);
+  });
+
+  it('is free once its process has exited, even if nobody has waited for it', async () => {
+    const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; exec sleep 600']);
+    onTestFinished(() => void parent.kill());
+    const pid = Number(String((await once(parent.stdout, 'data'))[0]));
+    const path = folder();
+    writeFileSync(join(path, 'lock'), `${pid} ${startTimeOf(pid)} ${bootOfMachine()}`);
+    expect(() => lockState(path)).toThrow(/in use/);
+    await expect.poll(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8')).toBe('sleep\n');
+    process.kill(pid, 'SIGKILL');
+    await expect.poll(() => readFileSync(`/proc/${pid}/stat`, 'utf8')).toContain(') Z ');
+    lockState(path).release();
   });
 
   it('left behind by a power cut does not hold: a dead process, a reused number, an earlier boot, an empty file', () => {

@@ -90,11 +90,13 @@ function isAlive(pid: number, started: string | undefined, boot: string | undefi
   return startTimeOf(pid) === started;
 }
 
-/** Start time of a process in clock ticks since boot; `undefined` when there is no such process. */
+/** Start time of a process in clock ticks since boot; `undefined` when it has exited, even if its parent has not waited for it. */
 export function startTimeOf(pid: number): string | undefined {
   const stat = fromKernel(`/proc/${pid}/stat`);
   // The name in parentheses may contain anything; fields are counted behind it.
-  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
+  const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
+  const [state, threads, startTime] = [fields[0], fields[17], fields[19]];
+  return state === 'Z' && threads === '1' ? undefined : startTime;
 }
 
 /** The kernel's name for this boot: process numbers and start times repeat from one boot to the next. */
