@@ -49,6 +49,8 @@ export const FOR_EMULATION = [
 
 /** The same as `norandmaps`, for a machine whose boot loader chooses the kernel arguments. */
 const FIXED_ADDRESSES = 'type=11,value=io.systemd.credential:sysctl.extra=kernel.randomize_va_space=0';
+/** On a busy machine, the emulated one finds its serial line later than systemd waits for it, and would show nothing. */
+const PATIENCE = `type=11,value=io.systemd.credential.binary:systemd.unit-dropin.dev-ttyS0.device=${btoa('[Unit]\nJobRunningTimeoutSec=900\n')}`;
 
 /** Whether this machine can run its own processor's programs at full speed in a virtual one. */
 export function hasKvm(kind: MachineKind): boolean {
@@ -114,7 +116,7 @@ export class Machine {
     const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'Nehalem'];
     const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
     const words = [
-      ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES]),
+      ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES, '-smbios', PATIENCE]),
       ...speed,
       ...['-smp', String(processors), '-m', String(memoryMebibytes), '-display', 'none', '-monitor', 'none', '-no-reboot'],
       ...this.#start,
@@ -170,7 +172,7 @@ export class Machine {
     ] as const)
       await useTool(['mcopy', '-n', '-i', partition, `::/${name}`, join(this.#folder, file)]);
     const line = (await text('cmdline.txt')).trim().replaceAll(/console=ttyS1\S*/g, 'console=ttyAMA0');
-    // On a busy machine the emulated one finds its serial line later than systemd waits for it, and would show nothing.
+    // As `PATIENCE`.
     const patience = 'systemd.default_device_timeout_sec=900';
     return ['-kernel', join(this.#folder, 'kernel'), '-initrd', join(this.#folder, 'initrd'), '-append', `${line} ${FOR_EMULATION} ${patience}`];
   }
