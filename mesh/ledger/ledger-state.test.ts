@@ -60,4 +60,4 @@ test('invitations, too, have the form that they had: the oldest closed ones forg
   expect([0, 1, 1_029].map((at) => read.registry.tokens.has(hex(bytesFor(`invitation ${at}`, 8))))).toEqual([true, false, true]);
   expect(hex(encodeLedger(read))).toBe(hex(bytes));
   expect(hex(crypto.sha256(bytes))).toMatchInlineSnapshot(`"1d23775e7fba1137f746f35fcdcbe204c6a2f214a3f4e1a4a865d3c5ce80895d"`);
-}, 30_000);
+});
