@@ -23,7 +23,8 @@ test('the data of every feature opens whole', async () => {
     await copyFile(join(RELEASED_FEATURE_STATE, `${host.name}.tar.gz`), host.path('/var/tmp/state.tar.gz'));
     // Results and old versions expire, so the agents run a minute after the recording.
     await setClock(host, recordedAt + 60_000 - Date.now());
-    await host.check(['sh', '-ec', 'tar -xzf /var/tmp/state.tar.gz -C /; robonet agent install']);
+    // hardware.json describes the recording machine, so any other machine rightly reports changed hardware.
+    await host.check(['sh', '-ec', 'tar -xzf /var/tmp/state.tar.gz --exclude=hardware.json -C /; robonet agent install']);
   }
   await expectFeatureData(laptop, attic);
   await expectLaptopData(laptop);
