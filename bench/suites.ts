@@ -26,7 +26,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   storage: ({ say }) => tabulate(runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say }), storageTable),
   work: async ({ nodes = 50, rounds, say }) => {
     const [rows, dispatch] = [runWork(), await runDispatch({ hosts: 5, rounds, say })];
-    const scatter = await runScatter({ nodes, rounds, say });
+    const { rows: scatter } = await runScatter({ nodes, rounds, say });
     return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
   },
   'fan-out': runFanOut,

@@ -1,14 +1,29 @@
 /** Uses the everyday features once, through the command line of one agent. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runChecked } from '#test/lan/lab/command.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type CommandResult, describeResult, runCommand, startCommand } from '#test/lan/lab/command.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const COMMAND_MS_MAX = 120_000;
+const APPROVAL_POLL_MS = 100;
 const WORKFLOW = 'name: hello\nsteps: { greet: { run: echo hello } }\n';
 
-/** Throws if a command fails. `folder` takes their files. */
-export async function useEveryFeature(socket: string, folder: string): Promise<void> {
+export interface FeatureUse {
+  readonly command: string;
+  readonly ms: number;
+  readonly failure: string | null;
+}
+
+interface Mesh {
+  readonly socket: string;
+  readonly otherVoterSockets: () => Promise<readonly string[]>;
+  /** Runs before each command. */
+  readonly rest: () => Promise<void>;
+}
+
+/** `folder` takes the commands' files. */
+export async function useEveryFeature(mesh: Mesh, folder: string): Promise<readonly FeatureUse[]> {
   writeFileSync(join(folder, 'hello.yaml'), WORKFLOW);
   writeFileSync(join(folder, 'numbers'), Array.from({ length: 300_000 }, (_, number) => number).join('\n'));
   const commands = [
@@ -21,13 +36,32 @@ export async function useEveryFeature(socket: string, folder: string): Promise<v
     'top --once',
     'logs --since 1m',
     'alerts',
+    'status',
+    // The object store needs other nodes with its key. It comes last, because it links every pair of nodes.
+    'node verify a1',
+    'node verify a2',
     'store put FOLDER/numbers numbers',
     'store get numbers FOLDER/copy',
-    'status',
   ];
+  const uses: FeatureUse[] = [];
   for (const command of commands) {
-    const startedAt = performance.now();
-    await runChecked([robonetProgram(), '--socket', socket, ...command.replaceAll('FOLDER', folder).split(' ')], { timeoutMs: COMMAND_MS_MAX });
-    process.stderr.write(`scatter: ${command}: ${(performance.now() - startedAt).toFixed(0)} ms\n`);
+    await mesh.rest();
+    const result = await runApproved(mesh, command.replaceAll('FOLDER', folder).split(' '));
+    const [ms, failure] = [result.elapsedMs, result.code === 0 ? null : describeResult(result)];
+    uses.push({ command, ms, failure });
+    process.stderr.write(`scatter: ${command}: ${ms.toFixed(0)} ms${failure === null ? '' : `, failed: ${failure}`}\n`);
   }
+  return uses;
+}
+
+/** A mesh that has run for some minutes has promoted further voters, and they must approve some commands. */
+async function runApproved({ socket, otherVoterSockets }: Mesh, words: readonly string[]): Promise<CommandResult> {
+  const running = startCommand([robonetProgram(), '--socket', socket, ...words], { timeoutMs: COMMAND_MS_MAX });
+  while ((await Promise.race([running.ended, sleep(APPROVAL_POLL_MS)])) === undefined) {
+    const [, request] = /robonet approve (\w+)/.exec(running.stderr()) ?? [];
+    if (request === undefined) continue;
+    await Promise.all((await otherVoterSockets()).map((voter) => runCommand([robonetProgram(), '--socket', voter, 'approve', request])));
+    break;
+  }
+  return running.ended;
 }

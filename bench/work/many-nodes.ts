@@ -6,18 +6,20 @@ import { apart, introduce, makeSwitch, plug } from '#bench/membership/lan.ts';
 import { robonetCluster } from '#bench/membership/robonet.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';
 import { median } from '#bench/statistics.ts';
-import { runChecked } from '#test/lan/lab/command.ts';
+import { MEMBERSHIP_LIMITS } from '#mesh/membership/limits.ts';
+import { SWIM_LIMITS } from '#mesh/membership/swim/limits.ts';
 import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
-import { robonetProgram } from '#test/lan/stage/programs.ts';
 import { useEveryFeature } from './every-feature.ts';
-import type { ScatterRow } from './scatter.ts';
+import type { Scatter, ScatterRow } from './scatter.ts';
 
 const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
 const JOINED_MS_MAX = 120_000;
 const CALM_LOOK_MS = 250;
-const CALM_MS_MAX = 5_000;
+const CALM_CORES = 1.4;
+const CALM_MS_MAX = { join: 5_000, command: 30_000 };
 const REST_MS = 2_000;
+const IDLE_LOOK_MS = 10_000;
 const [, , count = '50', rounds = '5'] = process.argv;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -31,35 +33,43 @@ try {
     const isMember = async (): Promise<boolean> => (await cluster.clientOf(port).call('status', {})).mesh !== null;
     // A handshake can time out while all agents share this machine's processors.
     await waitFor(`${port.name} has joined`, { withinMs: JOINED_MS_MAX }, async () => (await isMember()) || cluster.join(port).then(() => true));
-    await calm();
+    await calm(CALM_MS_MAX.join, CALM_LOOK_MS);
     if ((index + 1) % 5 === 0) process.stderr.write(`scatter: ${String(index + 1)} have joined\n`);
   }
   const [first] = ports;
   if (first === undefined) throw new Error('there is nobody to ask');
   const client = cluster.clientOf(first);
+  // Each join changes the rings. The links to former neighbours close when they are idle.
+  if (ports.length > SWIM_LIMITS.fullViewMembersMax) await pause(MEMBERSHIP_LIMITS.idleLinkMs);
   await allUp(client, ports.length);
+  const idleCores = await coresInUse(IDLE_LOOK_MS);
+  process.stderr.write(`scatter: ${idleCores.toFixed(2)} cores in use while idle\n`);
   const rows = [
     await measure('`robonet ask load`', () => ask(client, 'load')),
     await measure('`robonet ask inventory`', () => ask(client, 'inventory')),
     await measure('`robonet run --all -- true`', () => runAll(client)),
   ];
-  process.stdout.write(`${JSON.stringify(rows)}\n`);
-  // The store needs a second node with its key.
-  for (const { name } of ports.slice(1, 3)) await runChecked([robonetProgram(), '--socket', client.path, 'node', 'verify', name]);
-  await useEveryFeature(client.path, LAB_DIRECTORY);
-  await allUp(client, ports.length);
+  process.stderr.write(`scatter: ${JSON.stringify(rows)}\n`);
+  const otherVoterSockets = async (): Promise<string[]> => {
+    const voters = (await client.call('status', {})).nodes.filter(({ voter, self }) => voter && !self);
+    return ports.filter((port) => voters.some(({ name }) => name === port.name)).map((port) => cluster.clientOf(port).path);
+  };
+  const uses = await useEveryFeature({ socket: client.path, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, REST_MS) }, LAB_DIRECTORY);
+  process.stdout.write(`${JSON.stringify({ rows, idleCores, uses } satisfies Scatter)}\n`);
 } finally {
   await cluster.stop();
 }
 
-/** A newcomer shakes hands with everybody, all on this machine's processors: the next one comes when they take less than one of them again. */
-async function calm(): Promise<void> {
+async function coresInUse(forMs: number): Promise<number> {
   const pids = pidsOf(AGENTS);
-  for (let waited = 0; waited < CALM_MS_MAX; waited += CALM_LOOK_MS) {
-    const before = processorMs(pids);
-    await pause(CALM_LOOK_MS);
-    if (processorMs(pids) - before < CALM_LOOK_MS) return;
-  }
+  const [startedAt, before] = [performance.now(), processorMs(pids)];
+  await pause(forMs);
+  return (processorMs(pids) - before) / (performance.now() - startedAt);
+}
+
+/** All agents share this machine's processors, so each step waits until the work of the last one is done. */
+async function calm(msMax: number, lookMs: number): Promise<void> {
+  for (let waited = 0; waited < msMax; waited += lookMs) if ((await coresInUse(lookMs)) < CALM_CORES) return;
 }
 
 async function allUp(client: AgentClient, nodes: number): Promise<void> {
@@ -78,7 +88,7 @@ async function measure(what: string, once: () => Promise<number>): Promise<Scatt
   const cpu: number[] = [];
   let answered = Infinity;
   for (let round = 0; round <= Number(rounds); round += 1) {
-    await pause(REST_MS);
+    await calm(CALM_MS_MAX.command, REST_MS);
     const [beganAt, cpuBefore] = [performance.now(), processorMs(pids)];
     const answers = await once();
     if (round === 0) continue; // links know their peers, programs are in memory

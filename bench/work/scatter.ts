@@ -1,6 +1,7 @@
 /** One question and one command to every node of a large mesh, until the last answer is there. */
 import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import type { FeatureUse } from './every-feature.ts';
 
 /** One thing asked of all; medians over the rounds. */
 export interface ScatterRow {
@@ -15,6 +16,13 @@ export interface ScatterRow {
   readonly cpuMs: number;
 }
 
+export interface Scatter {
+  readonly rows: readonly ScatterRow[];
+  /** Of all agents together. */
+  readonly idleCores: number;
+  readonly uses: readonly FeatureUse[];
+}
+
 export interface ScatterOptions {
   readonly nodes: number;
   readonly rounds: number;
@@ -22,9 +30,9 @@ export interface ScatterOptions {
 }
 
 /** Needs root and the x64 executable in dist/. */
-export async function runScatter({ nodes, rounds, say }: ScatterOptions): Promise<readonly ScatterRow[]> {
+export async function runScatter({ nodes, rounds, say }: ScatterOptions): Promise<Scatter> {
   say(`scatter: ${String(nodes)} nodes`);
-  return (await measuredInLab('bench/work/many-nodes.ts', String(nodes), String(rounds))) as readonly ScatterRow[];
+  return (await measuredInLab('bench/work/many-nodes.ts', String(nodes), String(rounds))) as Scatter;
 }
 
 /** The CPU time of all agents for one request to all nodes, in a large mesh and in a small one. */
@@ -32,10 +40,12 @@ export async function runFanOut({ brief, nodes = brief ? 20 : 100, rounds, say }
   const small = await runScatter({ nodes: 10, rounds, say });
   const large = await runScatter({ nodes, rounds, say });
   const cost = ({ cpuMs, nodes, answered }: ScatterRow): string => `${cpuMs.toFixed(0)} ms at ${String(nodes)} nodes (${String(answered)} answered)`;
-  const lines = large.flatMap((row) =>
-    small
+  const lines = large.rows.flatMap((row) =>
+    small.rows
       .filter(({ what }) => what === row.what)
       .map((base) => `${row.what}, CPU of all agents: ${cost(row)} ÷ ${cost(base)} = ${(row.cpuMs / base.cpuMs).toFixed(1)}`),
   );
-  return { figures: { small, large }, table: lines.join('\n') };
+  const idle = `idle, cores in use: ${large.idleCores.toFixed(2)} ÷ ${small.idleCores.toFixed(2)}`;
+  const failed = [...small.uses, ...large.uses].flatMap(({ command, failure }) => (failure === null ? [] : [`FAILED ${command}: ${failure}`]));
+  return { figures: { small, large }, table: [...lines, idle, ...failed].join('\n') };
 }
