@@ -39,6 +39,8 @@ export class Judge {
   readonly #accusedAt = new Map<string, Millis>();
   #version: Version;
   #members = 1;
+  /** The factor for the duration of suspicions. */
+  congestion = 1;
   #verdicts: Verdicts = empty();
 
   constructor(self: string, incarnation: number, table: MemberTable, health: LocalHealth) {
@@ -348,7 +350,7 @@ export class Judge {
   #deadlineOf(row: Row): Millis {
     if (row.state === 'up' && row.accusers.length >= LIMITS.accusersMin) return row.heardAt + LIMITS.heardMs;
     if (row.state !== 'suspect') return row.unstableUntil;
-    return row.suspectAt + suspicionMs(caseOf(row, row.suspectAt), this.#members);
+    return row.suspectAt + suspicionMs(caseOf(row, row.suspectAt), this.#members) * this.congestion;
   }
 }
 

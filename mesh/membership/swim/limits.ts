@@ -38,6 +38,14 @@ export const SWIM_LIMITS = {
   refusedMs: 200,
   /** Worst local health score; timeouts are multiplied by (1 + health). */
   healthMax: 8,
+  /** Members whose last round trips show congestion; the median counts. */
+  congestionSamples: 5,
+  /** A round trip counts for this long. */
+  congestionMs: 30 * SECOND,
+  /** In a partial mesh, timeouts and gossip intervals are multiplied by the median round trip in these units. */
+  congestionStepMs: 125,
+  /** Largest such factor. */
+  congestionFactorMax: 10,
   /** Refutations within `unstableMs` that mark a member unstable; the mark ends after a quiet period of that length. */
   unstableRefutations: 3,
   unstableMs: 1 * MINUTE,

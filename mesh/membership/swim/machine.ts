@@ -4,6 +4,7 @@
  */
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
+import { Congestion } from './congestion.ts';
 import type { Directory } from './directory.ts';
 import { LocalHealth } from './health.ts';
 import { Isolation } from './isolation.ts';
@@ -60,6 +61,7 @@ export class Swim {
   readonly #isHub: (id: string) => boolean;
   readonly #table: MemberTable;
   readonly #health = new LocalHealth();
+  readonly #congestion = new Congestion();
   readonly #isolation: Isolation;
   readonly #judge: Judge;
   readonly #prober: Prober;
@@ -74,6 +76,8 @@ export class Swim {
   #newsAt: Millis = Number.NEGATIVE_INFINITY;
   #contradictionsAt: Millis = Number.NEGATIVE_INFINITY;
   #gone = false;
+  /** Valid until the next step. */
+  #wakeAt: Millis | undefined;
   #out: SwimOutput = nothing();
 
   constructor(options: SwimOptions, now: Millis) {
@@ -116,6 +120,11 @@ export class Swim {
     return this.#health.score;
   }
 
+  /** The factor by which slow answers from most members lengthen all timeouts. */
+  get congestion(): number {
+    return this.#judge.congestion;
+  }
+
   /** The rows and queued updates held in memory. */
   get held(): { readonly rows: number; readonly news: number } {
     return { rows: this.#table.rowCount, news: this.#news.size };
@@ -123,20 +132,26 @@ export class Swim {
 
   /** When `tick` is next needed. */
   get wakeAt(): Millis {
+    return (this.#wakeAt ??= this.#nextTimer());
+  }
+
+  #nextTimer(): Millis {
     if (this.#gone || this.#directory.size < 2) return NEVER;
     const earliest = Math.min(this.#judge.wakeAt, this.#prober.wakeAt, this.#relays.wakeAt, this.#sync.wakeAt(this.#links.size > 0));
     if (this.#news.isEmpty) return earliest;
-    if (earliest > this.#contradictionsAt && this.#due(true).length > 0) return Math.min(earliest, this.#contradictionsAt);
-    return earliest <= this.#newsAt || this.#due(false).length === 0 ? earliest : Math.min(earliest, this.#newsAt);
+    if (earliest > this.#contradictionsAt && this.#isDue(true)) return Math.min(earliest, this.#contradictionsAt);
+    return earliest <= this.#newsAt || !this.#isDue(false) ? earliest : Math.min(earliest, this.#newsAt);
   }
 
   /** Advance by one input. */
   step(input: SwimInput, now: Millis): SwimOutput {
+    this.#wakeAt = undefined;
     if (!this.#gone) {
       this.#handle(input, now);
       if (!this.#gone) this.#advance(now);
     }
     const out = this.#out;
+    for (const { to, message } of out.send) if (message.kind === 'probe') this.#congestion.probed(to, message.number, now);
     this.#out = nothing();
     return out;
   }
@@ -173,9 +188,10 @@ export class Swim {
 
   /** Runs the timers, and processes the effects of the last input. */
   #advance(now: Millis): void {
+    this.#judge.congestion = this.#directory.isFull ? 1 : this.#congestion.factor(now);
     this.#judge.tick(now);
     this.#settle(now);
-    const { steps, failures } = this.#prober.tick(now, this.#view, (id) => this.#heardAt(id), this.#health.multiplier);
+    const { steps, failures } = this.#prober.tick(now, this.#view, (id) => this.#heardAt(id), this.#multiplier);
     for (const step of steps) this.#probe(step, now);
     for (const failure of failures) this.#onFailure(failure, now);
     for (const { asker, number } of this.#relays.tick(now)) this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
@@ -204,6 +220,7 @@ export class Swim {
       case 'probe':
         return this.#sendWithUpdates(from, { kind: 'ack', number: message.number, updates: this.#against(from, now) });
       case 'ack': {
+        this.#congestion.answered(from, message.number, now);
         if (this.#prober.answered(message.number, from) !== undefined) this.#health.good();
         return;
       }
@@ -269,6 +286,7 @@ export class Swim {
 
   #onUnlinked(id: string, how: 'broken' | 'closed' | 'stopped' | 'left', now: Millis): void {
     this.#links.delete(id);
+    this.#congestion.unlinked(id);
     if (!this.#directory.has(id)) return;
     if (how === 'stopped' || how === 'left') this.#onUpdate({ kind: 'farewell', id, version: this.#table.version(id), forGood: how === 'left' }, id, now);
     else if (how === 'closed') this.#endedAt.set(id, { at: now, inOrder: true });
@@ -342,7 +360,7 @@ export class Swim {
 
   #onAsk(asker: string, number: number, target: string, now: Millis): void {
     if (target === this.#self || !this.#directory.has(target)) return;
-    const own = this.#relays.add(asker, number, target, now, this.#health.multiplier);
+    const own = this.#relays.add(asker, number, target, now, this.#multiplier);
     if (own === undefined) return;
     if (this.#links.has(target)) this.#sendWithUpdates(target, { kind: 'probe', number: own, updates: this.#against(target, now) });
     else this.#out.dial.push(target);
@@ -372,7 +390,7 @@ export class Swim {
     // A refutation races the suspicion's timeout, so it goes to all links at once.
     const urgent = now >= this.#contradictionsAt ? this.#due(true) : [];
     if (urgent.length > 0) {
-      this.#contradictionsAt = now + LIMITS.contradictionPeriodMs;
+      this.#contradictionsAt = now + LIMITS.contradictionPeriodMs * this.congestion;
       for (const to of urgent) this.#sendWithUpdates(to, { kind: 'news', updates: [] });
     }
     if (now < this.#newsAt) return;
@@ -381,13 +399,23 @@ export class Swim {
       if (this.#links.size > 0) this.#news.settle(this.#links);
       return;
     }
-    this.#newsAt = now + LIMITS.newsPeriodMs;
+    this.#newsAt = now + LIMITS.newsPeriodMs * this.congestion;
     for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout)) this.#sendWithUpdates(to, { kind: 'news', updates: [] });
   }
 
   /** The links that have unsent updates. */
   #due(urgent: boolean): readonly string[] {
     return this.#news.isEmpty || (urgent && !this.#news.hasContradiction) ? [] : [...this.#links].filter((id) => this.#news.hasFor(id, urgent));
+  }
+
+  #isDue(urgent: boolean): boolean {
+    if (urgent && !this.#news.hasContradiction) return false;
+    for (const id of this.#links) if (this.#news.hasFor(id, urgent)) return true;
+    return false;
+  }
+
+  get #multiplier(): number {
+    return Math.max(this.#health.multiplier, this.congestion);
   }
 
   get #repeatsMax(): number {

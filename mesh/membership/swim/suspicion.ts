@@ -16,9 +16,7 @@ const SHORTENED_THOUSANDTHS: readonly number[] = [0, 500, 792, 1_000];
 
 /** Doublings that make a mesh of this size: the bit length. */
 export function doublings(members: number): number {
-  let count = 0;
-  while (2 ** count <= members) count += 1;
-  return count;
+  return 32 - Math.clz32(members);
 }
 
 /** How long this suspicion lasts. @param members of the mesh */

@@ -140,7 +140,7 @@ export class Presence {
     if (message.kind !== 'probe') return;
     // A connection can be dead while both ends are alive, so close it if a probe gets no answer.
     const context = this.#node.contextOf(session);
-    if (context.aliveBy === NEVER && !context.paused) context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate;
+    if (context.aliveBy === NEVER && !context.paused) context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate * (this.#swim?.congestion ?? 1);
   }
 
   #onChange({ id, from, to, why }: MemberChange): void {

@@ -56,6 +56,29 @@ describe('a mesh in virtual time', () => {
       }
   });
 
+  it('M-26 a congested mesh sends less than an idle one, and detects failures as fast as before afterwards', () => {
+    for (const seed of SEEDS) {
+      const world = new SwimWorld({ seed, nodes: 60, settled: true });
+      const sentWithin = (spanMs: number): number => {
+        const before = world.messages;
+        world.run(spanMs);
+        return world.messages - before;
+      };
+      const idle = sentWithin(30_000);
+      world.latencyMsMax = 1_500;
+      world.run(15_000);
+      expect(sentWithin(30_000), seed).toBeLessThan(idle);
+      expect(mistaken(world), seed).toEqual([]);
+      world.latencyMsMax = 4;
+      world.run(LIMITS.congestionMs + 5_000);
+      world.powerOff('n00009');
+      expect(
+        within(world, 8_400, () => seen(world, 'n00009') === 'down'),
+        seed,
+      ).toBe(true);
+    }
+  });
+
   it('M-16 a killed process is known to all 30 within half a second, a silent host within what Serf needs', () => {
     for (const seed of SEEDS) {
       const world = new SwimWorld({ seed, nodes: 30, settled: true });

@@ -56,12 +56,14 @@ export class SwimWorld {
   /** Sees every message that is sent. */
   onMessage: (from: string, to: string, message: SwimMessage) => void = () => undefined;
   loss: number;
+  latencyMsMax: Millis;
   readonly #rng: Rng;
   readonly #queue = new EventQueue();
 
   constructor(options: SwimWorldOptions) {
     this.options = options;
     this.loss = options.loss ?? 0;
+    this.latencyMsMax = options.latencyMsMax ?? 4;
     this.#rng = createRng(`membership ${options.seed}`);
     const ids = Array.from({ length: options.nodes }, (_, index) => `n${String(index).padStart(5, '0')}`);
     this.directory = Directory.of(ids);
@@ -207,7 +209,7 @@ export class SwimWorld {
   }
 
   #latency(): Millis {
-    return 0.2 + this.#rng.next() * ((this.options.latencyMsMax ?? 4) - 0.2);
+    return 0.2 + this.#rng.next() * (this.latencyMsMax - 0.2);
   }
 
   #send(from: string, to: string, message: SwimMessage): void {
