@@ -30,8 +30,10 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
     'kv put greeting hello',
     'config set tasks_per_user 9 --yes',
     'service run idle --replicas 3 --yes -- sleep 3600',
+    'service stop idle',
     'worker start echo --all -- echo {}',
     'pool submit echo hello --wait',
+    'worker stop echo',
     'workflow run FOLDER/hello.yaml',
     'top --once',
     'logs --since 1m',
@@ -41,6 +43,7 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
     'node verify a1',
     'node verify a2',
     'store put FOLDER/numbers numbers',
+    'store put FOLDER/hello.yaml hello.yaml',
     'store get numbers FOLDER/copy',
   ];
   const uses: FeatureUse[] = [];

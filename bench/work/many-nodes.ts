@@ -17,9 +17,10 @@ const AGENTS = `robonet-linux-x64 agent --state-dir ${LAB_DIRECTORY}/scatter`;
 const JOINED_MS_MAX = 120_000;
 const CALM_LOOK_MS = 250;
 const CALM_CORES = 1.4;
-const CALM_MS_MAX = { join: 5_000, command: 30_000 };
+const CALM_MS_MAX = { join: 5_000, command: 300_000 };
 const REST_MS = 2_000;
-const IDLE_LOOK_MS = 10_000;
+const COMMAND_LOOK_MS = 5_000;
+const IDLE_LOOK_MS = 30_000;
 const [, , count = '50', rounds = '5'] = process.argv;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -42,6 +43,7 @@ try {
   // Each join changes the rings. The links to former neighbours close when they are idle.
   if (ports.length > SWIM_LIMITS.fullViewMembersMax) await pause(MEMBERSHIP_LIMITS.idleLinkMs);
   await allUp(client, ports.length);
+  await calm(CALM_MS_MAX.command, IDLE_LOOK_MS);
   const idleCores = await coresInUse(IDLE_LOOK_MS);
   process.stderr.write(`scatter: ${idleCores.toFixed(2)} cores in use while idle\n`);
   const rows = [
@@ -54,7 +56,7 @@ try {
     const voters = (await client.call('status', {})).nodes.filter(({ voter, self }) => voter && !self);
     return ports.filter((port) => voters.some(({ name }) => name === port.name)).map((port) => cluster.clientOf(port).path);
   };
-  const uses = await useEveryFeature({ socket: client.path, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, REST_MS) }, LAB_DIRECTORY);
+  const uses = await useEveryFeature({ socket: client.path, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, COMMAND_LOOK_MS) }, LAB_DIRECTORY);
   process.stdout.write(`${JSON.stringify({ rows, idleCores, uses } satisfies Scatter)}\n`);
 } finally {
   await cluster.stop();

@@ -40,10 +40,18 @@ export async function runFanOut({ brief, nodes = brief ? 20 : 100, rounds, say }
   const small = await runScatter({ nodes: 10, rounds, say });
   const large = await runScatter({ nodes, rounds, say });
   const cost = ({ cpuMs, nodes, answered }: ScatterRow): string => `${cpuMs.toFixed(0)} ms at ${String(nodes)} nodes (${String(answered)} answered)`;
+  // Agents that share processors take longer for more nodes, so their background work would otherwise count twice.
+  const aboveIdle = ({ cpuMs, ms }: ScatterRow, { idleCores }: Scatter): number => cpuMs - idleCores * ms;
   const lines = large.rows.flatMap((row) =>
     small.rows
       .filter(({ what }) => what === row.what)
-      .map((base) => `${row.what}, CPU of all agents: ${cost(row)} ÷ ${cost(base)} = ${(row.cpuMs / base.cpuMs).toFixed(1)}`),
+      .flatMap((base) => {
+        const [more, less] = [aboveIdle(row, large), aboveIdle(base, small)];
+        return [
+          `${row.what}, CPU of all agents: ${cost(row)} ÷ ${cost(base)} = ${(row.cpuMs / base.cpuMs).toFixed(1)}`,
+          `  above the idle load: ${more.toFixed(0)} ms ÷ ${less.toFixed(0)} ms = ${(more / less).toFixed(1)}`,
+        ];
+      }),
   );
   const idle = `idle, cores in use: ${large.idleCores.toFixed(2)} ÷ ${small.idleCores.toFixed(2)}`;
   const failed = [...small.uses, ...large.uses].flatMap(({ command, failure }) => (failure === null ? [] : [`FAILED ${command}: ${failure}`]));
