@@ -114,7 +114,7 @@ export class Authority {
     if (author.key === undefined) {
       const node = author.kind === 'node' ? author.name : this.#nameOf(author.node);
       if (removal !== undefined) return ended(`${node} ${REMOVALS[removal]}`);
-      if (this.#members.list().find(({ aid }) => aid === author.node)?.access?.rights.work === false && !isOwn) return ended(`${node} may not start work`);
+      if (this.#members.get(author.node)?.access?.rights.work === false && !isOwn) return ended(`${node} may not start work`);
       return { role: isOwn ? 'admin' : 'user', ended: null, isVerified: isSigned === true };
     }
     if (removal === 'bar') return ended(`${author.name} saved it through a node that is banned`);

@@ -46,7 +46,7 @@ interface Candidate {
   readonly signal: AbortSignal;
   /** The stop functions of running campaigns, for the agent to await. */
   readonly campaigns: Set<() => Promise<void>>;
-  readonly node: Pick<MeshNode, 'status'>;
+  readonly node: Pick<MeshNode, 'ownStatus'>;
 }
 
 interface Campaign extends Candidate {
@@ -109,9 +109,8 @@ async function runCampaign(campaign: Campaign): Promise<void> {
 
 /** This node's id; null while it is in no mesh or may not start work. */
 function eligibleId({ node }: Candidate): string | null {
-  const { mesh, nodes } = node.status();
-  const own = nodes.find(({ self }) => self);
-  return mesh !== null && own?.access?.rights.work === true ? own.aid : null;
+  const { mesh, self } = node.ownStatus();
+  return mesh !== null && self.access?.rights.work === true ? self.aid : null;
 }
 
 async function leadIfElected({ store, key, lead, signal: stopped }: Campaign, id: string, lease: Lease): Promise<void> {

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { statusReaders } from '#test/kit/status-readers.ts';
 import { Members } from './members.ts';
 
 test('a member that this incarnation has not heard of has failed only after ten seconds', () => {
@@ -6,7 +7,8 @@ test('a member that this incarnation has not heard of has failed only after ten 
   onTestFinished(() => vi.useRealTimers());
   const self = { aid: 'self', self: true, liveness: 'up', incarnation: 1 };
   const nodes = [self, { aid: 'unheard', liveness: 'down' }, { aid: 'lost', liveness: 'up' }, { aid: 'up', liveness: 'up' }];
-  const members = new Members({ status: () => ({ state: 'member', mesh: {}, self: { ...self }, nodes }), onEvent: () => () => {} });
+  const status = () => ({ state: 'member', mesh: {}, self: { ...self }, nodes });
+  const members = new Members({ ...statusReaders(status), onEvent: () => () => {} });
   const failedAfter = (ms) => {
     vi.advanceTimersByTime(ms);
     return ['unheard', 'lost', 'up', 'stranger'].filter((aid) => members.hasFailed(aid));

@@ -13,17 +13,20 @@ interface Snapshot {
   readonly at: number;
   readonly self: NodeView;
   readonly isRefused: boolean;
-  readonly all: readonly NodeView[];
-  readonly byAid: ReadonlyMap<string, NodeView>;
+  /** The members read so far. The cost of reading one must not grow with the mesh. */
+  readonly byAid: Map<string, NodeView>;
+  all: readonly NodeView[] | null;
 }
 
+type Source = Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'onEvent'>;
+
 export class Members {
-  readonly #node: Pick<MeshNode, 'status' | 'onEvent'>;
+  readonly #node: Source;
   #snapshot: Snapshot | null = null;
   /** This node's present incarnation. */
   #run = { incarnation: null as number | null, since: 0, heardOf: new Set<string>() };
 
-  constructor(node: Pick<MeshNode, 'status' | 'onEvent'>) {
+  constructor(node: Source) {
     this.#node = node;
     this.onChange(() => (this.#snapshot = null));
   }
@@ -39,7 +42,12 @@ export class Members {
 
   /** All members, this node included. A node without a mesh lists only itself. */
   list(): readonly NodeView[] {
-    return this.#current().all;
+    const snapshot = this.#current();
+    if (snapshot.all === null) {
+      snapshot.all = membersOf(this.#node.status());
+      for (const member of snapshot.all) this.#keep(snapshot, member);
+    }
+    return snapshot.all;
   }
 
   online(): readonly NodeView[] {
@@ -56,13 +64,17 @@ export class Members {
 
   /** By name, fingerprint or identity. Throws with a suggestion if there is none. */
   find(reference: string): NodeView {
-    const { all, byAid } = this.#current();
-    return byAid.get(reference) ?? findMember(all, reference);
+    return this.get(reference) ?? findMember(this.list(), reference);
   }
 
   /** Undefined for an identity that is no member. */
   get(aid: string): NodeView | undefined {
-    return this.#current().byAid.get(aid);
+    const snapshot = this.#current();
+    const known = snapshot.byAid.get(aid);
+    if (known !== undefined || snapshot.all !== null) return known;
+    const member = this.#node.memberView(aid);
+    if (member !== undefined) this.#keep(snapshot, member);
+    return member;
   }
 
   /** Calls back when a member joins, leaves, or changes liveness or role. Returns the unsubscribe function. */
@@ -72,14 +84,17 @@ export class Members {
     });
   }
 
+  #keep({ byAid }: Snapshot, member: NodeView): void {
+    byAid.set(member.aid, member);
+    if (member.liveness !== 'down') this.#run.heardOf.add(member.aid);
+  }
+
   #current(): Snapshot {
     const at = performance.now();
     if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
-      const status = this.#node.status();
-      const all = membersOf(status);
-      if (this.#run.incarnation !== status.self.incarnation) this.#run = { incarnation: status.self.incarnation, since: at, heardOf: new Set() };
-      for (const { aid, liveness } of all) if (liveness !== 'down') this.#run.heardOf.add(aid);
-      this.#snapshot = { at, self: status.self, isRefused: status.state === 'refused', all, byAid: new Map(all.map((node) => [node.aid, node])) };
+      const { self, state } = this.#node.ownStatus();
+      if (this.#run.incarnation !== self.incarnation) this.#run = { incarnation: self.incarnation, since: at, heardOf: new Set() };
+      this.#snapshot = { at, self, isRefused: state === 'refused', byAid: new Map(), all: null };
     }
     return this.#snapshot;
   }

@@ -56,7 +56,7 @@ export class Operations {
     }
   }
 
-  async #command({ name, input, nodes = [this.#node.status().self.aid], reason = '' }: OperationRequest): Promise<HighRiskCommand> {
+  async #command({ name, input, nodes = [this.#node.ownStatus().self.aid], reason = '' }: OperationRequest): Promise<HighRiskCommand> {
     const { spec } = await this.#declared(name);
     const json = JSON.stringify(input ?? null);
     validate(spec.input, JSON.parse(json));

@@ -64,7 +64,7 @@ async function runUntilStopped(features: readonly Feature[], invocation: Invocat
   // Under systemd the unit does this, because the agent has no right to.
   if (runDirectory === RUN_DIRECTORY && env['NOTIFY_SOCKET'] === undefined) shareSocket();
   forgetEnd(runDirectory);
-  const { self, mesh } = agent.node.status();
+  const { self, mesh } = agent.node.ownStatus();
   log('notice', `agent ${buildIdentity.version} is running`, {
     name: self.name,
     fingerprint: self.fingerprint,

@@ -33,7 +33,7 @@ export function createFederation(env: Environment, lifecycle: NodeLifecycle, nod
 function borderPortOf(env: Environment, lifecycle: NodeLifecycle, node: Member): BorderPort {
   const { loop } = lifecycle;
   const { transport, listenHosts, borderPort } = env.options;
-  const mesh = (): StatusView['mesh'] => loop.swarm?.status().mesh ?? null;
+  const mesh = (): StatusView['mesh'] => loop.swarm?.ownStatus().mesh ?? null;
   return {
     crypto: env.crypto,
     entropy: env.entropy,

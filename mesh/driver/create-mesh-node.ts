@@ -11,7 +11,7 @@ import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { Command, SelfFacts, SwarmInput } from '#mesh/node/state/step.ts';
-import type { EventRecord, FoundOptions, JoinOptions, StatusView } from '#mesh/node/state/views.ts';
+import type { EventRecord, FoundOptions, JoinOptions, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import { bytesMethod, type RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
@@ -153,6 +153,15 @@ class RunningNode extends MeshCommands implements MeshNode {
     const status = this.#lifecycle.status();
     if (status === undefined) throw new Fault('RN-MESH-032', 'the node is not running');
     return status;
+  }
+
+  ownStatus(): OwnStatusView {
+    return this.#loop.swarm?.ownStatus() ?? this.status();
+  }
+
+  memberView(aid: string): NodeView | undefined {
+    const { swarm } = this.#loop;
+    return swarm === null ? this.status().nodes.find((node) => node.aid === aid) : swarm.memberView(aid);
   }
 
   leaseMs(): Millis {

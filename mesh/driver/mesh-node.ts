@@ -21,6 +21,7 @@ import type {
   JoinOptions,
   NodeView,
   Ordered,
+  OwnStatusView,
   StatusView,
 } from '#mesh/node/state/views.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
@@ -73,7 +74,11 @@ export interface MeshNode {
   /** The port really listened on. */
   readonly port: number;
 
+  /** Takes time in proportion to the number of members. */
   status(): StatusView;
+  ownStatus(): OwnStatusView;
+  /** One entry of `status().nodes`. */
+  memberView(aid: string): NodeView | undefined;
   /** The remaining leader lease: 0 without one, unlimited for a sole voter. */
   leaseMs(): Millis;
   /** The remote host of the link to a member, as observed by this node; null without a link. */

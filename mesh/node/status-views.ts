@@ -22,12 +22,12 @@ import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
-import type { AccessView, BannedView, ClosedView, MeshView, NodeState, NodeView, StatusView, TrustView } from '#mesh/node/state/views.ts';
+import type { AccessView, BannedView, ClosedView, MeshView, NodeState, NodeView, OwnStatusView, StatusView, TrustView } from '#mesh/node/state/views.ts';
 import type { QuorumRepair } from '#mesh/node/voters/quorum-repair.ts';
 import { explainBeginning, explainResult, explainTrust, trustSteps } from '#mesh/trust/explain.ts';
 import { exportTrust } from '#mesh/trust/export/export-trust.ts';
 import type { JsonDocument } from '#mesh/trust/export/plain-document.ts';
-import { permittedActions, remedyFor, rightsFrom } from '#mesh/trust/rights.ts';
+import { permittedActions, remedyFor, type RightsBasis, rightsFrom } from '#mesh/trust/rights.ts';
 import { scoreNumber } from '#mesh/trust/score.ts';
 
 interface Dependencies {
@@ -56,23 +56,36 @@ export class StatusViews {
   /** Everything `robonet status` needs. */
   status(): StatusView {
     const mesh = this.#node.mesh;
-    const self = this.#selfView();
-    const nodes = mesh === null ? [self] : mesh.members().map((member) => (member.text === this.#node.self.text ? self : this.#memberView(member)));
-    const { state, reason } = this.#state();
+    const own = this.ownStatus();
+    const nodes = mesh === null ? [own.self] : mesh.members().map((member) => (member.text === own.self.aid ? own.self : this.#memberView(member)));
     return {
-      state,
-      stateReason: reason,
-      self,
-      startReason: this.#node.options.startReason,
-      degraded: this.#node.health.degraded,
-      mesh: mesh === null ? null : { ...meshView(mesh), parting: this.#deps.forks.view(mesh), repairs: this.#deps.repairs.advice(mesh) },
+      ...own,
       nodes,
       requests: this.#deps.admission.requests(),
       approvals: mesh === null ? [] : this.#approvals(mesh),
       closed: mesh === null ? [] : closedViews(mesh),
-      strangers: this.#deps.connections.strangers.alerts,
       barred: mesh === null ? [] : [...mesh.registry.removed.values()].flatMap((removed) => bannedView(removed) ?? []),
     };
+  }
+
+  ownStatus(): OwnStatusView {
+    const { mesh } = this.#node;
+    const { state, reason } = this.#state();
+    return {
+      state,
+      stateReason: reason,
+      self: this.#selfView(),
+      startReason: this.#node.options.startReason,
+      degraded: this.#node.health.degraded,
+      strangers: this.#deps.connections.strangers.alerts,
+      mesh: mesh === null ? null : { ...meshView(mesh), parting: this.#deps.forks.view(mesh), repairs: this.#deps.repairs.advice(mesh) },
+    };
+  }
+
+  memberView(aid: string): NodeView | undefined {
+    if (aid === this.#node.self.text) return this.#selfView();
+    const member = this.#node.mesh?.member(aid);
+    return member === undefined ? undefined : this.#memberView(member);
   }
 
   #approvals(mesh: MeshState): readonly CommandView[] {
@@ -123,7 +136,7 @@ export class StatusViews {
       rttMs: null,
       address: this.#node.addresses[0] === undefined ? null : addressText(this.#node.addresses[0]),
       trust: null,
-      access: this.#accessView(member, null),
+      access: accessView(member, this.#deps.access.rightsBasis(null), false),
       incarnation: this.#node.self.boot.incarnation,
       rotation: this.#node.self.established.rotations,
       capabilities: this.#node.facts.capabilities,
@@ -141,6 +154,7 @@ export class StatusViews {
   nodeView(peer: Peer): NodeView {
     const member = this.#node.mesh?.member(peer.text);
     const address = this.#addressOf(peer);
+    const basis = this.#deps.access.rightsBasis(peer);
     return {
       aid: peer.text,
       fingerprint: member?.fingerprint ?? fingerprintOf(peer.aid),
@@ -156,8 +170,8 @@ export class StatusViews {
       lastSeen: peer.heardWall,
       rttMs: peer.rttMs,
       address: address === undefined ? null : addressText(address),
-      trust: this.#trustView(peer),
-      access: this.#accessView(member, peer),
+      trust: this.#trustView(peer, basis),
+      access: accessView(member, basis, peer.trust.isClean),
       incarnation: peer.boot?.incarnation ?? null,
       rotation: peer.established?.rotations ?? null,
       capabilities: peer.capabilities,
@@ -174,24 +188,14 @@ export class StatusViews {
     return known.find(({ host }) => host === session?.remote.host) ?? known[0];
   }
 
-  #accessView(member: Member | undefined, peer: Peer | null): AccessView | null {
-    if (member === undefined) return null;
-    const basis = this.#deps.access.rightsBasis(peer);
-    const { admission, grants } = basis;
-    const suspended = basis.suspended ?? (basis.isRestricted === true ? 'quarantine' : null);
-    const rights = rightsFrom(basis);
-    const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
-    return { admission, rights, grants, suspended, isNew: suspended === null && basis.earnedLevel < 2 && peer?.trust.isClean === true, remedy };
-  }
-
-  #trustView(peer: Peer): TrustView {
+  #trustView(peer: Peer, basis: RightsBasis): TrustView {
     const reading = peer.trust.reading();
     const votersScore = this.#deps.access.votersScoreOf(peer);
     const received = peer.received;
     const sent = peer.link?.sending;
     return {
       score: scoreNumber(votersScore ?? reading.score),
-      level: this.#deps.access.earnedLevelOf(peer),
+      level: basis.earnedLevel,
       ...(votersScore === null ? {} : { fromVoters: true }),
       standing: reading.standing,
       lengthCredit: reading.lengthCredit,
@@ -201,7 +205,7 @@ export class StatusViews {
       sent: { incarnation: this.#node.self.boot.incarnation, sequence: sent?.sequence ?? 0 },
       received: { incarnation: received?.incarnation ?? 0, sequence: received?.sequence ?? 0 },
       lastCheckpointAt: peer.lastCheckpointAt,
-      may: permittedActions(this.#deps.access.rightsOf(peer), this.#deps.access.levelOf(peer)),
+      may: permittedActions(rightsFrom(basis), basis.level),
     };
   }
 
@@ -248,6 +252,15 @@ export class StatusViews {
       at: this.#node.now.wall,
     });
   }
+}
+
+function accessView(member: Member | undefined, basis: RightsBasis, isClean: boolean): AccessView | null {
+  if (member === undefined) return null;
+  const { admission, grants } = basis;
+  const suspended = basis.suspended ?? (basis.isRestricted === true ? 'quarantine' : null);
+  const rights = rightsFrom(basis);
+  const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
+  return { admission, rights, grants, suspended, isNew: suspended === null && basis.earnedLevel < 2 && isClean, remedy };
 }
 
 function bannedView({ aid, fingerprint, name, at, bar }: RemovedIdentity): BannedView | undefined {

@@ -11,7 +11,7 @@ import { policyView, type PolicyView } from '#mesh/ledger/policy-view.ts';
 import type { SplitAccount } from '#mesh/node/log/split-account.ts';
 import { NodeContext, type SwarmOptions } from '#mesh/node/state/node-context.ts';
 import type { SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
-import type { StatusView } from '#mesh/node/state/views.ts';
+import type { NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 import type { LocalIdentity } from '#mesh/session/host.ts';
 import type { StoreState } from '#mesh/store/state.ts';
 import type { Access } from '#mesh/trust/rights.ts';
@@ -52,6 +52,14 @@ export class Swarm {
   /** Everything `robonet status` needs. */
   status(): StatusView {
     return this.#layers.views.status();
+  }
+
+  ownStatus(): OwnStatusView {
+    return this.#layers.views.ownStatus();
+  }
+
+  memberView(aid: string): NodeView | undefined {
+    return this.#layers.views.memberView(aid);
   }
 
   /** Why a member lacks this access here; null where it has it, as this node always does. */

@@ -63,7 +63,9 @@ export class PeerTrust {
 
   /** The history has nothing worse than lost connections and restarts. */
   get isClean(): boolean {
-    return Object.entries(this.#state.counts).every(([name, count]) => name === 'B0' || name === 'B1' || count === 0);
+    const counts: Readonly<Record<string, number>> = this.#state.counts;
+    for (const name in counts) if (name !== 'B0' && name !== 'B1' && counts[name] !== 0) return false;
+    return true;
   }
 
   /** Take in one event; returns whether the level changed. */

@@ -22,7 +22,7 @@ const SUMMARY = '@everyone <!channel> *disk* & é';
 const alert = { id: 'abc', sequence: 2, rule: 'heat', state: 'firing', severity: 'critical', summary: SUMMARY, nodes: ['attic'] };
 const platform = {
   use: async () => ({ read: async () => '12:TOKEN\n' }),
-  node: { status: () => ({ mesh: { name: 'home' } }) },
+  node: { ownStatus: () => ({ mesh: { name: 'home' } }) },
   redactor: { mask: (message) => message.replaceAll('12:TOKEN', '***') },
   signal: new AbortController().signal,
 };

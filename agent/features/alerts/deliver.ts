@@ -12,7 +12,7 @@ export async function deliver(own: Platform, receiver: Receiver, alert: AlertVie
   const platform = actingFor(own, receiver);
   if (receiver.kind === 'command') return runCommand(platform, receiver, alert, deliveryIdOf(alert));
   const secret = receiver.secret === undefined ? undefined : await (await platform.use('secrets')).read(receiver.secret, 'alerts', { allowStale: true });
-  const message = { mesh: platform.node.status().mesh?.name ?? '', alert, token: secret?.trim() };
+  const message = { mesh: platform.node.ownStatus().mesh?.name ?? '', alert, token: secret?.trim() };
   if (receiver.kind === 'email') return (await import('./send-email.ts')).sendEmail(receiver, message, reached, platform.signal);
   const { url, headers, body } = httpMessage(receiver, message);
   return sendHttp(url, { method: 'POST', headers, body, signal: platform.signal }, { isApi: receiver.kind !== 'webhook' });

@@ -27,7 +27,7 @@ export class MeshWatch {
   }
 
   refresh(): void {
-    const status = this.#platform.node.status();
+    const status = { ...this.#platform.node.ownStatus(), nodes: this.#platform.members.list() };
     const { mono } = this.#platform.clock.now();
     const margin = quorumMargin(status) ?? -1;
     const nodes = status.state === 'member' ? status.nodes : [];

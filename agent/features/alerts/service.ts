@@ -60,7 +60,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   };
   /** Waits out an election. Both calls that use it are idempotent. */
   const atCoordinator = async <Result>(signal: AbortSignal, call: (aid: string) => Promise<Result>): Promise<Result> => {
-    if (platform.node.status().mesh === null) throw new Fault(errors['RN-ALERT-003'], 'this node belongs to no mesh');
+    if (platform.node.ownStatus().mesh === null) throw new Fault(errors['RN-ALERT-003'], 'this node belongs to no mesh');
     for (let attempt = 1; ; attempt += 1) {
       mesh.refresh();
       try {
@@ -152,7 +152,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     },
     problems: () => [...problemsOf(store.list(), store.settings, view), ...authorship.problems()],
     overview: async () => {
-      if (platform.node.status().mesh === null) return [];
+      if (platform.node.ownStatus().mesh === null) return [];
       const firing = (await current()).filter(({ state }) => state === 'firing').map(({ rule }) => rule);
       return [{ name: 'alerts', value: firing.length, text: firing.length === 0 ? 'no alerts' : `alerts: ${firing.join(', ')}` }];
     },

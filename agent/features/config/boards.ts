@@ -47,7 +47,8 @@ export function rememberBoards(platform: Platform, onReflashed: () => void): () 
 
 export function findReflashed({ state, members }: Platform): readonly Reflashed[] {
   const online = members.online();
-  const absent = readBoards(state).filter((board) => !online.some(({ aid }) => aid === board.aid));
+  const onlineAids = new Set(online.map(({ aid }) => aid));
+  const absent = readBoards(state).filter(({ aid }) => !onlineAids.has(aid));
   return online.flatMap((member) => {
     const former = absent.findLast(({ macs, joinedAt }) => joinedAt < (member.joinedAt ?? 0) && hasMac(member, macs));
     return former === undefined ? [] : [{ member, former }];
@@ -57,11 +58,12 @@ export function findReflashed({ state, members }: Platform): readonly Reflashed[
 function record({ state, members }: Platform): void {
   const before = readBoards(state);
   const boards = new Map(before.map((board) => [board.aid, board]));
-  const online = members.online();
+  const macs = members.online().flatMap(({ capabilities }) => [...new Set(capabilities?.macs)]);
+  const holders = Map.groupBy(macs, (mac) => mac);
   // Offline members count too: a board may lose power seconds after it was renamed.
   for (const { aid, name, self, joinedAt, liveness, capabilities } of members.list()) {
     if (self || capabilities === null) continue;
-    const hasTwin = liveness === 'up' && online.some((other) => other.aid !== aid && hasMac(other, capabilities.macs));
+    const hasTwin = liveness === 'up' && capabilities.macs.some((mac) => (holders.get(mac)?.length ?? 0) > 1);
     const isShared = boards.get(aid)?.macs.length === 0 || hasTwin;
     boards.set(aid, { aid, name, joinedAt: joinedAt ?? 0, labels: capabilities.labels ?? {}, macs: isShared ? [] : capabilities.macs });
   }

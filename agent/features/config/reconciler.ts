@@ -68,7 +68,7 @@ export class Reconciler {
   }
 
   async #pass(): Promise<void> {
-    const { mesh, self } = this.#platform.node.status();
+    const { mesh, self } = this.#platform.node.ownStatus();
     if ((mesh?.id ?? null) !== this.#state.mesh) this.#state = emptyState(mesh?.id ?? null);
     if (mesh === null) return this.#settle(NO_HISTORY);
     // After a power cut, the store can be older than the saved settings.

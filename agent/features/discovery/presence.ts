@@ -18,7 +18,7 @@ import type { AdvertisedState, PendingProperties } from '#provisioner/discover/m
 const PROTOCOL_VERSION = 1;
 /** While a member is missing, known addresses are hinted again at this interval, and one of the members queries the LAN. */
 const SEEK_MS = 5 * SECOND;
-/** Every agent answers a query and reads every answer, so a large LAN is asked less often. */
+/** Every agent answers a query and reads every answer, so a large LAN is asked, and its addresses are hinted, less often. */
 const SEEK_MS_PER_AGENT = SECOND / 2;
 
 export interface PresenceOptions {
@@ -37,6 +37,7 @@ export class Presence {
   readonly discovery: Discovery;
   readonly #options: PresenceOptions;
   #interfacesText: string | null = null;
+  #seeks = 0;
   #unsubscribe: () => void = () => undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
   /** Coalesces the events of one event-loop turn. */
@@ -88,7 +89,7 @@ export class Presence {
     const { node, settings, onChange } = this.#options;
     onChange();
     if (!settings.discovery) return;
-    const { mesh, state, self } = node.status();
+    const { mesh, state, self } = node.ownStatus();
     this.discovery.advertise(
       {
         meshTag: mesh?.tag ?? null,
@@ -122,8 +123,10 @@ export class Presence {
   #seek(): void {
     if (this.#missesNobody()) return;
     this.#hintConfigured();
-    this.discovery.hintAgain();
-    this.discovery.askUnlessAsked(Math.max(SEEK_MS, this.discovery.agents().length * SEEK_MS_PER_AGENT));
+    const periodMs = Math.max(SEEK_MS, this.discovery.agents().length * SEEK_MS_PER_AGENT);
+    this.#seeks += 1;
+    if (this.#seeks % Math.floor(periodMs / SEEK_MS) === 0) this.discovery.hintAgain();
+    this.discovery.askUnlessAsked(periodMs);
   }
 
   #missesNobody(): boolean {

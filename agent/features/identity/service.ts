@@ -21,7 +21,7 @@ export async function start({ node, settings, liveSettings, binding, use }: Plat
       },
       rotate: async (request) => {
         const order = rotationOrder(request);
-        if (order.document !== null && !order.dryRun && node.status().mesh === null) {
+        if (order.document !== null && !order.dryRun && node.ownStatus().mesh === null) {
           // The name must be in effect before the first member is contacted, and only if the recovery is valid.
           await node.rotate({ ...order, dryRun: true });
           liveSettings.setDefaultName(nodeNameOf(order.document.name));

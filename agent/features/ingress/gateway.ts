@@ -41,7 +41,7 @@ export class Gateway {
     this.#directory = directory;
     this.networks = new Networks(platform.members, (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? []);
     this.reachability = new Reachability(this.networks);
-    this.names = new MulticastNames(() => `robonet=${platform.node.status().mesh?.id.slice(0, 16) ?? ''}`);
+    this.names = new MulticastNames(() => `robonet=${platform.node.ownStatus().mesh?.id.slice(0, 16) ?? ''}`);
     this.certificates = new Certificates(
       platform,
       secrets,

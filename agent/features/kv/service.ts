@@ -27,7 +27,7 @@ export function start(platform: Platform): Service<'kv'> {
   if (store.local.list(PREFIX, { limit: 1 }).entries.length > 0) keep();
   /** The local copy is empty outside a mesh, which would look like missing keys. */
   const localCopy = (): Store['local'] => {
-    if (node.status().mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+    if (node.ownStatus().mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
     return store.local;
   };
 

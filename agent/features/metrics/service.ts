@@ -97,7 +97,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
         yield await exposition();
       },
     },
-    overview: async () => (node.status().mesh === null ? [] : overviewOf(current, copies)),
+    overview: async () => (node.ownStatus().mesh === null ? [] : overviewOf(current, copies)),
     problems: () => [...(store.failure === null ? [] : [notStored(store.failure, platform.directory)]), ...(endpoint?.problems() ?? [])],
     stop: async () => {
       await endpoint?.stop();

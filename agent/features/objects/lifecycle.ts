@@ -163,7 +163,7 @@ export class Lifecycle {
 
   async #create(): Promise<void> {
     const { members, rpc, node, directory } = this.#platform;
-    if (node.status().mesh === null)
+    if (node.ownStatus().mesh === null)
       throw new Fault('RN-MESH-005', 'this node belongs to no mesh', { next: 'Run `robonet init`; a mesh of one node is enough.' });
     if (members.list().find(({ self }) => self)?.access?.rights.work !== true) throw this.#locked();
     if ((await this.#record.get('')) !== undefined) return;

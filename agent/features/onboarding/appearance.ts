@@ -3,7 +3,7 @@ import type { HardwareWatch } from '#agent/features/hardware/hardware-watch.ts';
 import type { LightState } from '#agent/features/onboarding/face/light.ts';
 import { isSelfGiven, type ScreenFacts } from '#agent/features/onboarding/face/screen.ts';
 import type { SeedJoiner } from '#agent/features/onboarding/seed/seed-joiner.ts';
-import type { StatusView } from '#mesh/node/state/views.ts';
+import type { OwnStatusView } from '#mesh/node/state/views.ts';
 import type { InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
 
@@ -13,7 +13,7 @@ const MEBIBYTE = 1024 ** 2;
 export interface Appearance {
   readonly newcomer: Pick<SeedJoiner, 'hasSeed' | 'reason'>;
   readonly hardware: Pick<HardwareWatch, 'capabilities' | 'conditions'>;
-  readonly status: () => StatusView;
+  readonly status: () => OwnStatusView;
   readonly interfaces: () => readonly InterfaceVerdict[];
 }
 

@@ -36,7 +36,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     onChange: () => presence.refreshAdvertisement(),
     log,
   });
-  const appearance: Appearance = { newcomer, hardware: hardware.watch, status: () => node.status(), interfaces: () => presence.discovery.verdicts() };
+  const appearance: Appearance = { newcomer, hardware: hardware.watch, status: () => node.ownStatus(), interfaces: () => presence.discovery.verdicts() };
   const face = new StatusDisplay({ runDirectory, facts: () => faceFacts(appearance), isAppliance: newcomer.hasSeed, light: Light.find(), log });
   discovery.onChange(() => face.refresh());
   discovery.describePending(() => pendingProperties(appearance));
@@ -47,7 +47,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     api: {
       report: reports.send,
       blink: async ({ node: reference }) => {
-        const { self } = node.status();
+        const { self } = node.ownStatus();
         if ([self.name, self.fingerprint, self.aid].includes(reference)) return { name: self.name, signs: face.showYourself() };
         const signs = textOf(await node.request(reference, 'blink', new Uint8Array(0), 5 * SECOND)) ?? '';
         return { name: reference, signs: printable(signs).slice(0, 200) };

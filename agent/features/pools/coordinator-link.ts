@@ -44,7 +44,7 @@ export class CoordinatorLink {
       setMaxListeners(0, this.#term.signal);
       return { node, signal: this.#term.signal };
     }
-    if (this.#platform.node.status().mesh !== null) throw new Fault(errors['RN-POOL-003'], 'no coordinator is elected');
+    if (this.#platform.node.ownStatus().mesh !== null) throw new Fault(errors['RN-POOL-003'], 'no coordinator is elected');
     throw new Fault(errors['RN-POOL-003'], 'this node is not in a mesh', {
       retry: 'never',
       effect: 'Nothing was changed.',

@@ -9,6 +9,7 @@ import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import { type FactChanges, stageFacts } from '#test/kit/stage-facts.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { statusReaders } from '#test/kit/status-readers.ts';
 import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import { processes } from './answers/others.ts';
 import { failedLogins, openPorts, riskyFiles, sshSettings } from './answers/security.ts';
@@ -48,7 +49,7 @@ function viewOf(name: string, observer: string): NodeView {
 
 function meshOf(observer: string): AskedMesh {
   return {
-    status: () => ({ self: viewOf(observer, observer), nodes: NAMES.map((name) => viewOf(name, observer)) }) as unknown as StatusView,
+    ...statusReaders(() => ({ self: viewOf(observer, observer), nodes: NAMES.map((name) => viewOf(name, observer)) }) as unknown as StatusView),
     ping: (aid) => (aid === 'rn1stairs' ? Promise.reject(new Fault('RN-MESH-023', 'no link')) : Promise.resolve({ rttMs: 0.5 })),
     request: async (aid, verb, body) => {
       if (aid === 'rn1shed' && verb === 'question') throw new Fault('RN-MESH-030', 'shed: question needs trust level T2 here');

@@ -69,7 +69,7 @@ export type Outcome =
   | { readonly kind: 'failed' | 'silent'; readonly aid: string; readonly name: string; readonly why: string };
 
 /** What questions need of the mesh. */
-export type AskedMesh = Pick<MeshNode, 'status' | 'ping' | 'request' | 'linkedHost'>;
+export type AskedMesh = Pick<MeshNode, 'status' | 'ownStatus' | 'ping' | 'request' | 'linkedHost'>;
 
 /** Queries that are installed at run time. A node that answers one announces `query=NAME`. */
 export interface QuerySource {

@@ -58,7 +58,7 @@ export class LocalReplicas {
   sync(): void {
     const { platform, records } = this.#parts;
     if (!this.#isReady || platform.signal.aborted) return;
-    const { self, mesh, state } = platform.node.status();
+    const { self, mesh, state } = platform.node.ownStatus();
     const isMember = mesh !== null && state !== 'refused';
     const { revision, assignments } = isMember ? records.assignedTo(self.aid) : { revision: 0, assignments: [] };
     if (isMember && mesh.id === this.#saved.mesh && revision < this.#saved.revision) return;

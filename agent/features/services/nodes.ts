@@ -29,7 +29,8 @@ export class Nodes {
   }
 
   find(id: string): NodeView | undefined {
-    return this.#platform.members.list().find(({ aid, liveness }) => aid === id && liveness !== 'left');
+    const member = this.#platform.members.get(id);
+    return member?.liveness === 'left' ? undefined : member;
   }
 
   nameOf(id: string): string {
@@ -41,7 +42,7 @@ export class Nodes {
   }
 
   isOnline(id: string): boolean {
-    return this.#platform.members.online().some(({ aid }) => aid === id);
+    return this.#platform.members.get(id)?.liveness === 'up';
   }
 
   /** Why a node gets no new replica; empty if it can. */

@@ -23,14 +23,14 @@ export function recordRun({ directory, node, log }: Platform): { readonly previo
   };
   const write = (state: 'running' | 'stopped'): void =>
     void tolerant(() => {
-      const { mesh } = node.status();
+      const { mesh } = node.ownStatus();
       if (mesh === null) return;
       ensureDirectory(directory);
       replaceFile(path, utf8(`${state} ${mesh.id}\n`));
     });
   const previous = tolerant(() => {
     const [state, meshId] = (textOf(readWholeFile(path, 1024) ?? new Uint8Array()) ?? '').trim().split(' ');
-    if (meshId === undefined || meshId !== node.status().mesh?.id) return null;
+    if (meshId === undefined || meshId !== node.ownStatus().mesh?.id) return null;
     return state === 'stopped' ? { isClean: true, at: statSync(path).mtimeMs } : { isClean: false, at: lastWriteIn(dirname(directory)) };
   });
   write('running');

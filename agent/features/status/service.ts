@@ -36,7 +36,8 @@ export function start(platform: Platform): Service<'status'> {
   interfaces();
   const ownReport = (): HealthReport => {
     const { wall, mono } = clock.now();
-    const problems = [...ownProblems(node.status(), interfaces()?.filter(({ used }) => used).length ?? null), ...platform.problems()];
+    const nodes = platform.members.list();
+    const problems = [...ownProblems({ ...node.ownStatus(), nodes }, interfaces()?.filter(({ used }) => used).length ?? null), ...platform.problems()];
     return {
       problems,
       omitted: 0,
@@ -44,7 +45,7 @@ export function start(platform: Platform): Service<'status'> {
       uptimeMs: mono - startedAt,
       meshUptimeMs: checks.meshUptimeMs,
       previousRun: run.previous,
-      unreached: unreachedOf(platform.members.list()),
+      unreached: unreachedOf(nodes),
     };
   };
   const checks: HealthChecks = new HealthChecks(platform, ownReport);
@@ -73,7 +74,7 @@ export function start(platform: Platform): Service<'status'> {
   let checkedIndex: number | undefined;
   const checkedAnswer = async (): Promise<StatusAnswer> => {
     // A change to the mesh may have ended a problem that an earlier answer reports.
-    const index = node.status().mesh?.commitIndex;
+    const index = node.ownStatus().mesh?.commitIndex;
     const maxAgeMs = index === checkedIndex ? FRESH_MS : 0;
     checkedIndex = index;
     const [ports] = await Promise.all([offlinePorts.read(), checks.refresh(() => maxAgeMs)]);
@@ -126,7 +127,7 @@ export function start(platform: Platform): Service<'status'> {
           portDefault: settings.port,
           stateDirectory,
           board: hardware && { facts: hardware.facts, runDirectory: platform.runDirectory },
-          binding: `identity ${node.status().self.fingerprint}, binding ${kind} (${reason}); profile: ${hardware?.watch.profileReason ?? 'unknown'}`,
+          binding: `identity ${node.ownStatus().self.fingerprint}, binding ${kind} (${reason}); profile: ${hardware?.watch.profileReason ?? 'unknown'}`,
         });
         return { ...report, findings: [...report.findings, ...pairFindings(platform.members.list(), checks.current(VALID_MS))] };
       },

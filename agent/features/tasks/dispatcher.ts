@@ -147,7 +147,7 @@ export class Dispatcher {
   /** Whether the node has confirmed that the task stopped, and has reported its end or is still doing so. */
   async #endsAt(node: Party, task: Task): Promise<boolean> {
     const { peers } = this.#parts;
-    const isThere = (): boolean => peers.online().some(({ aid }) => aid === node.aid);
+    const isThere = (): boolean => peers.isOnline(node.aid);
     if (!isThere()) return false;
     const answer = await peers.ask(node.aid, 'task.cancel', { id: task.view.id }, LIMITS.cancelMsMax).catch(notAnswered);
     if (answer === null || (answer.task !== null && !isOver(answer.task))) return false;

@@ -61,7 +61,7 @@ export class Drains {
     };
     this.handlers = {
       drain: async ({ node: who, isOver }) => {
-        const { self, state } = node.status();
+        const { self, state } = node.ownStatus();
         if (state !== 'member') throw new Fault('RN-MESH-005', 'this node belongs to no mesh, so no other node can take over its work');
         if (who !== self.aid) return node.drain([who], isOver);
         await (isOver ? this.#end() : this.#begin());

@@ -20,7 +20,7 @@ export class HandOver {
 
   /** Copies what it can and returns what remains. */
   async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
-    const { aid } = this.#peers.mesh.status().self;
+    const { aid } = this.#peers.self;
     const tasks = this.#results.list();
     const staying = this.#peers.online().filter(({ capabilities }) => capabilities?.drain === undefined);
     const isKept = ({ id }: TaskView): boolean => staying.some((node) => node.aid === this.#keepers.get(id));

@@ -18,6 +18,7 @@ import { type Party, Task, type TaskOrder, type TaskView } from './task.ts';
 import { Tasks } from './tasks.ts';
 import { spawnConfined } from '#agent/platform/sandbox/execution.ts';
 import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
+import { statusReaders } from '#test/kit/status-readers.ts';
 
 type Reading = RequestOf<'task.read?'>;
 
@@ -55,7 +56,7 @@ afterEach(() => {
 /** A mesh whose other member answers like this. */
 function lying(answer: (request: Reading) => ResponseOf<'task.read?'>): Peers {
   const mesh = {
-    status: () => ({ self: { aid: 'rn1self', name: 'self' }, nodes: [] }),
+    ...statusReaders(() => ({ self: { aid: 'rn1self', name: 'self' }, nodes: [] })),
     request: async (_aid: string, _verb: string, body: Uint8Array) => {
       await new Promise((resolve) => setImmediate(resolve));
       return encodeMessage(answer(decodeMessage(MESSAGES['task.read?'].request, body)));
@@ -169,7 +170,7 @@ it('who is trusted with work is believed before others that claim to have a resu
     trust: { score: 0, may: name === 'honest' ? ['call-read-only', 'receive-workloads'] : [] },
   }));
   const mesh = {
-    status: () => ({ self: { aid: 'rn1self', name: 'self' }, nodes }),
+    ...statusReaders(() => ({ self: { aid: 'rn1self', name: 'self' }, nodes })),
     request: async (aid: string, _verb: string, body: Uint8Array) => {
       if (aid === 'rn1honest') await new Promise((resolve) => setTimeout(resolve, 20));
       const { offset, bytesMax } = decodeMessage(MESSAGES['task.read?'].request, body);

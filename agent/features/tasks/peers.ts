@@ -9,10 +9,8 @@ import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
 import type { Party } from './task.ts';
 
-const LATELY_MS: Millis = 250;
-
 /** What tasks need of the mesh. */
-export type TaskMesh = Pick<MeshNode, 'status' | 'request' | 'record'>;
+export type TaskMesh = Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'request' | 'record'>;
 
 export class Peers {
   readonly mesh: TaskMesh;
@@ -20,43 +18,39 @@ export class Peers {
   /** Set when the agent stops; nothing is retried after that. */
   isClosed = false;
   #current: StatusView | null = null;
-  #seen: { readonly status: StatusView; readonly at: Millis } | null = null;
 
   constructor(mesh: TaskMesh, streams: StreamClient) {
     this.streams = streams;
     this.mesh = mesh;
   }
 
-  /** A cached status, for facts that rarely change. Building one is linear in the mesh size, and `run --all` would build several per node. */
-  get #lately(): StatusView {
-    const at = performance.now();
-    if (this.#seen === null || at - this.#seen.at > LATELY_MS) this.#seen = { status: this.mesh.status(), at };
-    return this.#seen.status;
-  }
-
   /** The current status, shared by the steps of one synchronous run. */
   status(): StatusView {
     if (this.#current === null) {
       this.#current = this.mesh.status();
-      this.#seen = { status: this.#current, at: performance.now() };
       queueMicrotask(() => (this.#current = null));
     }
     return this.#current;
   }
 
   get self(): Party {
-    const { aid, name } = this.#lately.self;
+    const { aid, name } = this.mesh.ownStatus().self;
     return { aid, name };
   }
 
   /** All other online members. */
   online(): readonly NodeView[] {
-    return this.mesh.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');
+    return this.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');
+  }
+
+  isOnline(aid: string): boolean {
+    const member = this.mesh.memberView(aid);
+    return member?.self === false && member.liveness === 'up';
   }
 
   /** The node's name, or a prefix of its AID if it is no longer a member. */
   nameOf(aid: string): string {
-    return this.#lately.nodes.find((node) => node.aid === aid)?.name ?? aid.slice(0, 15);
+    return this.mesh.memberView(aid)?.name ?? aid.slice(0, 15);
   }
 
   async ask<Name extends TaskMethod>(aid: string, method: Name, request: RequestOf<Name>, timeoutMs: Millis = LIMITS.answerMsMax): Promise<ResponseOf<Name>> {
@@ -80,7 +74,7 @@ export class Peers {
 
   /** How much a peer may send in one message, given its trust here. */
   pieceBytes(aid: string): number {
-    const peer = this.#lately.nodes.find((node) => node.aid === aid);
+    const peer = this.mesh.memberView(aid);
     return peer?.trust?.may.includes('call-read-only') === true ? LIMITS.pieceBytes : LIMITS.pieceBytesNewcomer;
   }
 }

@@ -17,6 +17,7 @@ import { isOver } from './task.ts';
 import { type Stream, TranscriptReader } from './transcript.ts';
 import { spawnConfined } from '#agent/platform/sandbox/execution.ts';
 import type { Sandbox } from '#agent/platform/sandbox/sandbox.ts';
+import { statusReaders } from '#test/kit/status-readers.ts';
 
 const bare: Sandbox = ({ command, environment }) => ({
   argv: ['/bin/sh', '-c', '"$@"; exit $?', 'sh', ...command],
@@ -77,10 +78,10 @@ function viewOf(name: string, observer: string): NodeView {
   } as unknown as NodeView; // as much as tasks look at
 }
 
-function meshOf(observer: Name): Pick<MeshNode, 'status' | 'request' | 'record'> {
+function meshOf(observer: Name): Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'request' | 'record'> {
   const nodes = (): readonly NodeView[] => NAMES.map((name) => viewOf(name, observer));
   return {
-    status: () => ({ self: viewOf(observer, observer), nodes: nodes() }) as unknown as StatusView,
+    ...statusReaders(() => ({ self: viewOf(observer, observer), nodes: nodes() }) as unknown as StatusView),
     record: ({ code }) => void events.push(`${observer} ${code}`),
     request: async (aid, verb, body) => {
       const to = aid.slice(3);

@@ -251,7 +251,7 @@ export class Tasks {
   }
 
   async #cancelAt({ aid }: Party, id: string): Promise<Cancelled<TaskView | null> | null> {
-    const isThere = this.#peers.online().some((peer) => peer.aid === aid);
+    const isThere = this.#peers.isOnline(aid);
     return isThere ? this.#peers.ask(aid, 'task.cancel', { id }).catch(notAnswered) : null;
   }
 
@@ -349,8 +349,7 @@ export class Tasks {
     const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
     if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);
     const here = await this.#results.get(known[0]?.id ?? number);
-    if (here !== undefined)
-      return this.#unconfirmed.has(here) && this.#peers.online().some(({ aid }) => aid === here.view.node.aid) ? this.#recover(here.view) : here;
+    if (here !== undefined) return this.#unconfirmed.has(here) && this.#peers.isOnline(here.view.node.aid) ? this.#recover(here.view) : here;
     if (number.length !== 16) throw new Fault('RN-TASK-006', `no task ID on this node starts with ${number}; give all 16 digits to search other nodes`);
     const found = await this.#firstWith(number);
     const copy = copyOf(found.task, Date.now());

@@ -8,6 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { ReleaseKey } from '#core/node/minisign.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
+import { statusReaders } from '#test/kit/status-readers.ts';
 import { fetchFirst, fetchRelease } from './fetch.ts';
 import { bringRelease, keepRelease, keptRelease } from './kept.ts';
 import { type Offer, refuseOlder, worthFetching } from './offer.ts';
@@ -112,7 +113,7 @@ describe('a release on its way', () => {
   const releases = (name: string): ReleaseExchange =>
     new ReleaseExchange(
       {
-        status: () => ({ nodes, self: nodes[2] }) as unknown as StatusView,
+        ...statusReaders(() => ({ nodes, self: nodes[2] }) as unknown as StatusView),
         record: () => undefined,
         request: async (aid, verb, body) => {
           const to = aid.slice(3);

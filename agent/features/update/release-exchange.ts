@@ -2,12 +2,11 @@
 import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { TASK_LIMITS } from '#agent/features/tasks/limits.ts';
-import { Peers } from '#agent/features/tasks/peers.ts';
+import { Peers, type TaskMesh } from '#agent/features/tasks/peers.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
 import { concat } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { keptRelease, readKept } from './kept.ts';
 import { PIECES_AT_ONCE } from './limits.ts';
 import { type OfferBy, offerSchema } from './offer.ts';
@@ -27,11 +26,11 @@ const MESSAGES = {
 export type ReleaseMethod = keyof typeof MESSAGES;
 
 export class ReleaseExchange {
-  readonly #node: Pick<MeshNode, 'status' | 'request' | 'record'>;
+  readonly #node: TaskMesh;
   readonly #streams: StreamClient;
   readonly #stateDirectory: string;
 
-  constructor(node: Pick<MeshNode, 'status' | 'request' | 'record'>, streams: StreamClient, stateDirectory: string) {
+  constructor(node: TaskMesh, streams: StreamClient, stateDirectory: string) {
     this.#node = node;
     this.#streams = streams;
     this.#stateDirectory = stateDirectory;
@@ -51,7 +50,7 @@ export class ReleaseExchange {
   /** The offers for this architecture from this node and all reachable members. */
   async offers(arch: string): Promise<readonly OfferBy[]> {
     const kept = keptRelease(this.#stateDirectory);
-    const { aid: ownAid, name: ownName } = this.#node.status().self;
+    const { aid: ownAid, name: ownName } = this.#node.ownStatus().self;
     const own = kept?.arch === arch ? [{ node: { aid: ownAid, name: ownName }, offer: kept }] : [];
     const asked = new Peers(this.#node, this.#streams).online().map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
       try {
@@ -78,7 +77,7 @@ export class ReleaseExchange {
 
   /** Reads one batch of a member's release from `offset` on; empty at the end. */
   async read(aid: string, digest: string, offset: number): Promise<Uint8Array> {
-    if (aid === this.#node.status().self.aid && keptRelease(this.#stateDirectory)?.digest === digest)
+    if (aid === this.#node.ownStatus().self.aid && keptRelease(this.#stateDirectory)?.digest === digest)
       return readKept(this.#stateDirectory, offset, PIECES_AT_ONCE * TASK_LIMITS.pieceBytes);
     const size = new Peers(this.#node, this.#streams).pieceBytes(aid);
     try {

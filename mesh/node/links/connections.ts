@@ -238,8 +238,8 @@ export class Connections {
     if (meshTag === null && origin === 'mdns') return;
     if (this.#node.mesh !== null) {
       if (meshTag !== null && meshTag !== hex(this.#node.mesh.tag)) return;
-      if (this.#isKnownAddress(address)) return;
       if (origin === 'mdns' && this.#learnsFromVoters(this.#node.mesh)) return;
+      if (this.#isKnownAddress(address)) return;
       this.#node.dials.addHint(address, mono);
     } else this.hinted.emit(address, meshTag);
   }

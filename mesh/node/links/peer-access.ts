@@ -2,8 +2,9 @@
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { admissionOf } from '#mesh/admission/admission-kind.ts';
 import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
-import { effectiveRole } from '#mesh/admission/registry.ts';
+import { effectiveRole, type Registry } from '#mesh/admission/registry.ts';
 import { roleLevelMax } from '#mesh/admission/roles.ts';
+import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { LOBBY_RATE, type NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
@@ -17,6 +18,8 @@ import { PAYLOAD_BYTES_MAX_MEMBER, payloadBytesMaxAt } from '#mesh/wire/limits.t
 export class PeerAccess {
   readonly trustChanged = new Signal<[]>();
   readonly #node: NodeContext;
+  /** A registry is immutable, so its medians are computed once. */
+  #meshScores: { readonly registry: Registry; readonly scores: Map<AidText, Score | null> } | undefined;
 
   constructor(node: NodeContext) {
     this.#node = node;
@@ -29,8 +32,15 @@ export class PeerAccess {
   votersScoreOf(peer: Peer): Score | null {
     const { mesh } = this.#node;
     if (mesh?.isPartial !== true || !peer.trust.isClean) return null;
-    const score = meshScoreOf(mesh.registry, peer.text);
+    const score = this.#meshScoreOf(mesh.registry, peer.text);
     return score !== null && score > peer.trust.score ? score : null;
+  }
+
+  #meshScoreOf(registry: Registry, member: AidText): Score | null {
+    if (this.#meshScores?.registry !== registry) this.#meshScores = { registry, scores: new Map() };
+    const { scores } = this.#meshScores;
+    if (!scores.has(member)) scores.set(member, meshScoreOf(registry, member));
+    return scores.get(member) ?? null;
   }
 
   earnedLevelOf(peer: Peer): TrustLevel {

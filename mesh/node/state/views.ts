@@ -246,6 +246,9 @@ export interface ForkView {
 export type AdmissionMode = 'closed' | 'approve' | 'token' | 'open';
 export type TrustProfile = 'lab' | 'home' | 'fleet';
 
+/** The part of the status that describes no other member. */
+export type OwnStatusView = Pick<StatusView, 'state' | 'stateReason' | 'startReason' | 'degraded' | 'self' | 'mesh' | 'strangers'>;
+
 /** Everything `robonet status` needs, in one consistent snapshot. */
 export interface StatusView {
   readonly state: NodeState;

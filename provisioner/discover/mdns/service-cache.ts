@@ -54,7 +54,8 @@ export class ServiceCache {
   absorb(records: readonly MdnsRecord[], from: string, interfaceName: string, now: Millis): CacheChange {
     const touched = new Set<string>();
     const gone: ServiceSighting[] = [];
-    for (const record of records) if (record.type === 'A' || record.type === 'AAAA') this.#absorbAddress(record, now);
+    const hosts = new Set<string>();
+    for (const record of records) if ((record.type === 'A' || record.type === 'AAAA') && this.#absorbAddress(record, now)) hosts.add(hostKey(record.name));
     for (const record of records) {
       if (record.type === 'PTR') {
         const type = this.#types.find((candidate) => `${candidate}.local` === record.name.toLowerCase());
@@ -87,10 +88,12 @@ export class ServiceCache {
       this.#services.set(key, { ...known, ...news, from, interface: interfaceName, lastSeenAt: now });
       touched.add(key);
     }
-    const hosts = new Set(records.filter(({ type }) => type === 'A' || type === 'AAAA').map(({ name }) => hostKey(name)));
     const changed: ServiceSighting[] = [];
     const questions: MdnsQuestion[] = [];
-    for (const [key, service] of this.#services) {
+    // Most packets only repeat known addresses, and every agent on the LAN reads each of them.
+    for (const key of hosts.size === 0 ? touched : this.#services.keys()) {
+      const service = this.#services.get(key);
+      if (service === undefined) continue;
       if (!touched.has(key) && !hosts.has(service.host?.toLowerCase() ?? '')) continue;
       const addresses = service.host === null ? [] : (this.#hosts.get(service.host.toLowerCase())?.addresses ?? []);
       const updated = addresses.join() === service.addresses.join() ? service : { ...service, addresses };
@@ -110,20 +113,22 @@ export class ServiceCache {
     return gone;
   }
 
-  #absorbAddress({ name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>, now: Millis): void {
+  /** Returns whether the host's addresses have changed. */
+  #absorbAddress({ name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>, now: Millis): boolean {
     const key = hostKey(name);
     const known = this.#hosts.get(key);
     if (ttl === 0) {
       const left = (known?.addresses ?? []).filter((candidate) => candidate !== address);
       if (known !== undefined) this.#hosts.set(key, { ...known, addresses: left });
-      return;
+      return known !== undefined;
     }
-    if (known === undefined && this.#hosts.size >= HOSTS_MAX) return;
+    if (known === undefined && this.#hosts.size >= HOSTS_MAX) return false;
     // The cache-flush bit replaces addresses of the same family that are over a second old (RFC 6762 §10.2).
     const replaces = flush === true && known !== undefined && now - known.heardAt > SECOND;
     const kept = (known?.addresses ?? []).filter((other) => !replaces || other.includes(':') !== address.includes(':'));
     const addresses = [...new Set([...kept, address])].slice(-8);
     this.#hosts.set(key, { addresses, heardAt: now, expiresAt: now + clampTtl(ttl) });
+    return addresses.join() !== known?.addresses.join();
   }
 }
 

@@ -22,8 +22,8 @@ import { Trash } from './trash.ts';
 import { Writer } from './writer.ts';
 
 const CHANGES_PER_RESPONSE = 500;
-/** Larger meshes poll less often, so that each node sends about ten requests a second at most. */
-const SYNC_MS_PER_NODE = 100;
+/** Larger meshes poll less often, so that each node sends about three requests a second at most. */
+const SYNC_MS_PER_NODE = 300;
 
 type Handlers = { readonly [Name in Method]: (input: Input<Name>, from: string, data: Pieces) => Promise<Message<Output<Name>>> | Message<Output<Name>> };
 

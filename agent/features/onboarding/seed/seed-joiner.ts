@@ -21,7 +21,7 @@ const SPENT: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-006', 'RN-MESH-0
 const FINAL: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-013', 'RN-MESH-034']);
 
 export interface SeedJoinerOptions {
-  readonly node: Pick<MeshNode, 'status' | 'join'>;
+  readonly node: Pick<MeshNode, 'ownStatus' | 'join'>;
   /** Null on machines without a seed. */
   readonly report: SeedReport | null;
   readonly wish: JoinOptions | null;
@@ -48,7 +48,7 @@ export class SeedJoiner {
   /** Why this machine has not joined; null for a member or a machine without a seed. */
   reason(): string | null {
     const { node, report, wish } = this.#options;
-    const { mesh, state, stateReason } = node.status();
+    const { mesh, state, stateReason } = node.ownStatus();
     if (report === null || mesh !== null) return null;
     if (report.state !== 'followed') return report.reason;
     if (wish === null && state === 'unjoined') return 'its seed names neither a mesh nor an invitation';
@@ -59,10 +59,10 @@ export class SeedJoiner {
   async settle(): Promise<void> {
     const { node, wish, log } = this.#options;
     let next = wish === null ? null : withAddresses(wish);
-    while (next !== null && !this.#stopped.signal.aborted && node.status().mesh === null) {
+    while (next !== null && !this.#stopped.signal.aborted && node.ownStatus().mesh === null) {
       try {
         await node.join(next);
-        await this.#while(() => ['joining', 'lobby'].includes(node.status().state));
+        await this.#while(() => ['joining', 'lobby'].includes(node.ownStatus().state));
       } catch (error) {
         if (!isFault(error)) throw error;
         log('notice', `not a member yet: ${error.message}`, { code: error.code });
@@ -79,11 +79,11 @@ export class SeedJoiner {
         }
         if (FINAL.has(error.code)) return;
         // The node keeps searching on its own. Any result, including a refusal, ends the wait.
-        await this.#while(() => ['joining', 'lobby'].includes(node.status().state));
+        await this.#while(() => ['joining', 'lobby'].includes(node.ownStatus().state));
         await this.#pause(AGAIN_MS);
       }
     }
-    if (node.status().mesh !== null) {
+    if (node.ownStatus().mesh !== null) {
       this.#options.destroyWish();
       this.#say(null);
     }

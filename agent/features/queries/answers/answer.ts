@@ -9,7 +9,7 @@ export type HealthSource = Pick<HealthInterface, 'refresh' | 'current'>;
 export interface QuerySources {
   readonly health: HealthSource;
   readonly facts: FactsRoot;
-  readonly mesh: Pick<MeshNode, 'status' | 'ping'>;
+  readonly mesh: Pick<MeshNode, 'status' | 'ownStatus' | 'ping'>;
   /** One of the question's `subjects`: only rows about it are wanted. */
   readonly subject?: string | undefined;
 }

@@ -5,7 +5,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Answerer, HealthSource } from './answer.ts';
 
 /** For agents of earlier versions, which ask each node. */
-export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.status().self, source.current());
+export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.ownStatus().self, source.current());
 
 /** Notices count only if they are about the hardware. Throws for a node that seems healthy but did not report. */
 export function healthOf({ aid, name, conditions }: NodeView, { checks, problems }: ReturnType<HealthSource['current']>): readonly Row[] {

@@ -7,7 +7,7 @@ import { Sensors } from '#agent/features/hardware/facts/sensors.ts';
 import type { Answerer } from './answer.ts';
 
 export const inventory: Answerer = ({ mesh }) => {
-  const { capabilities } = mesh.status().self;
+  const { capabilities } = mesh.ownStatus().self;
   if (capabilities === null) return [];
   const { model, profile, arch, cpu, memoryBytes, os, kernel, agentVersion } = capabilities;
   return [{ model: model ?? profile, arch, cores: cpu.cores, memory: memoryBytes, os, kernel, agent: agentVersion }];

@@ -20,7 +20,7 @@ export const services: Answerer = async (around) => {
 
 /** A replica is started again and again, so systemd never lists it as failed. */
 export function failingReplicas({ health, mesh }: QuerySources): readonly Row[] {
-  const { aid } = mesh.status().self;
+  const { aid } = mesh.ownStatus().self;
   return health
     .current()
     .problems.filter(({ node, problem }) => node?.aid === aid && problem.code === 'SERVICE_FAILING' && problem.text.includes(' is failing'))

@@ -22,12 +22,13 @@ export function agreedWall(own: ClockReading, others: readonly ClockReading[]): 
 export function clockProblems(readings: readonly ClockReading[]): readonly (readonly [NodeView, Problem])[] {
   const agree = (a: ClockReading, b: ClockReading): boolean => Math.abs(a.wall - b.wall) <= TOLERANCE_MS;
   const references = majorityClocks(readings.map(clockOf), TOLERANCE_MS);
+  const walls = references.map(({ wall }) => wall);
+  const isTied = Math.max(...walls) - Math.min(...walls) > 2 * TOLERANCE_MS;
   return readings.flatMap((reading) => {
     const problem = (severity: Problem['severity'], text: string): (readonly [NodeView, Problem])[] => [
       [reading.node, { code: 'CLOCK_WRONG', severity, text, next: NEXT }],
     ];
     if (reading.wall < EARLIEST_WALL) return problem('critical', `the clock is not set: it reads the year ${String(new Date(reading.wall).getUTCFullYear())}`);
-    const isTied = references.some((one) => references.some((other) => Math.abs(one.wall - other.wall) > 2 * TOLERANCE_MS));
     const reference = references.find((one) => !agree(one, reading));
     if (reference === undefined || (!isTied && references.some((one) => agree(one, reading)))) return [];
     const offset = reading.wall - reference.wall;

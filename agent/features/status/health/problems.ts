@@ -4,17 +4,17 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
-import type { DrainStage, NodeView, StatusView } from '#mesh/node/state/views.ts';
+import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
 
 /** How many more voters may fail before the quorum is lost; negative once it is. */
-export function quorumMargin(status: StatusView): number | null {
+export function quorumMargin(status: Pick<StatusView, 'mesh' | 'nodes'>): number | null {
   if (status.mesh === null) return null;
   const voters = status.nodes.filter((node) => node.voter);
   return voters.filter((node) => node.self || node.liveness === 'up' || node.liveness === 'suspect').length - status.mesh.quorum;
 }
 
 /** What only this node knows of itself. `interfacesUsed` is null if unknown. */
-export function ownProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
+export function ownProblems(status: OwnStatusView & Pick<StatusView, 'nodes'>, interfacesUsed: number | null): readonly Problem[] {
   return [...stateProblems(status, interfacesUsed), ...untold(status.self), ...strangers(status)];
 }
 
@@ -22,7 +22,7 @@ export function meshProblems(status: StatusView): readonly Problem[] {
   return [...quorumProblems(status), ...(status.state === 'refused' ? [] : commands(status)), ...waiting(status)];
 }
 
-function stateProblems(status: StatusView, interfacesUsed: number | null): readonly Problem[] {
+function stateProblems(status: OwnStatusView & Pick<StatusView, 'nodes'>, interfacesUsed: number | null): readonly Problem[] {
   const problems: Problem[] = [];
   // A node may reach the others only through a VPN.
   if (interfacesUsed === 0 && !status.nodes.some(({ self, link }) => !self && link === 'open'))
@@ -88,7 +88,7 @@ function stateProblems(status: StatusView, interfacesUsed: number | null): reado
   return problems;
 }
 
-function refusedAdvice({ mesh, self }: StatusView): string {
+function refusedAdvice({ mesh, self }: OwnStatusView): string {
   if (mesh === null) return 'Ask for a new invitation and run `robonet join` again.';
   return `To join as a new node, run \`robonet leave\`, then \`sudo robonet join\`. To lift a ban, run \`robonet node unbar ${self.name}\` on a member.`;
 }
@@ -264,7 +264,7 @@ function commands({ approvals }: StatusView): readonly Problem[] {
   });
 }
 
-function strangers(status: StatusView): readonly Problem[] {
+function strangers(status: OwnStatusView): readonly Problem[] {
   return status.strangers.map(({ mac, addresses, identities, turnedAway }) => {
     const from = mac === null ? addresses.join(', ') : `one machine, MAC ${mac} (${addresses.join(', ')})`;
     return problem(
