@@ -83,9 +83,11 @@ export class StatusViews {
   }
 
   memberView(aid: string): NodeView | undefined {
-    if (aid === this.#node.self.text) return this.#selfView();
-    const member = this.#node.mesh?.member(aid);
-    return member === undefined ? undefined : this.#memberView(member);
+    const { mesh, self } = this.#node;
+    if (mesh === null) return aid === self.text ? this.#selfView() : undefined;
+    const member = mesh.member(aid);
+    if (member === undefined) return undefined;
+    return aid === self.text ? this.#selfView() : this.#memberView(member);
   }
 
   #approvals(mesh: MeshState): readonly CommandView[] {
