@@ -163,7 +163,7 @@ describe('a newcomer', () => {
       state = answer;
       return Promise.resolve(status());
     };
-    return { wishes, node: { status, join }, become: (next: NodeState) => (state = next) };
+    return { wishes, node: { ownStatus: status, join }, become: (next: NodeState) => (state = next) };
   }
   const newcomer = (node: Pick<ReturnType<typeof nodeThat>, 'node'>['node'], wish: JoinOptions | null) => {
     rememberWish(folder, wish ?? { mode: 'request', mesh: null, expect: null, peers: [] });
