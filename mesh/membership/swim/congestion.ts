@@ -1,6 +1,6 @@
 /**
  * Detects that most members answer slowly, as on a saturated network. Fixed timeouts would then cause false suspicions, whose gossip, refutations and
- * new links add to the load and keep the mesh from recovering. Only this node's own measurements count, and a minority of slow members changes nothing.
+ * new links add to the load and keep the mesh from recovering. Only this node's own measurements count, and one or two slow members change nothing.
  */
 import type { Millis } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
